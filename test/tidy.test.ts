@@ -26,6 +26,7 @@ import {
   noBannedWords,
   noCycles,
   noOfComments,
+  noWideComments,
   type Source,
   sourceOf
 } from './tidy/rules.js'
@@ -198,6 +199,12 @@ const rules: readonly Rule[] = [
     check: noOfComments,
     bad: ['// Of a port.', 'x /** Of a port. */'].map(text => ['lib/a.ts', text]),
     good: ['lib/a.ts', "// Offers a port.\nconst a = '// Of'"]
+  },
+  {
+    name: 'comments end within 120 columns',
+    check: noWideComments,
+    bad: [`a // ${'b'.repeat(116)}`, `/**\n * ${'b'.repeat(118)}\n */`].map(text => ['lib/a.ts', text]),
+    good: ['lib/a.ts', `// ${'b'.repeat(117)}\nconst a = '${'b'.repeat(120)}'`]
   },
   {
     name: 'lib/hosts/threads has no import cycle',

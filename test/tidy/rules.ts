@@ -347,6 +347,20 @@ export function noOfComments(sources: readonly Source[]): string[] {
   )
 }
 
+const lineWidthMax = 120
+
+/** The formatter leaves comments alone. A directive for the linter cannot be wrapped. */
+export function noWideComments(sources: readonly Source[]): string[] {
+  return sources.flatMap(({ path, text, tokens }) => {
+    const lines = text.split('\n')
+    return tokens
+      .filter(token => token.kind === 'comment' && !token.text.includes('biome-ignore'))
+      .flatMap(token => token.text.split('\n').map((_, index) => token.line + index))
+      .filter(line => (lines[line - 1]?.length ?? 0) > lineWidthMax)
+      .map(line => `${path}:${line} has a comment beyond column ${lineWidthMax}: wrap it`)
+  })
+}
+
 /** Type imports count too, because no file in a cycle can be understood on its own. */
 export function noCycles(sources: readonly Source[], folder: string): string[] {
   const folderSources = sources.filter(({ path }) => path.startsWith(folder))
