@@ -124,7 +124,7 @@ function* loadEarlierActions(
   { recorder }: DashboardState,
   socket: string
 ): Flow<void> {
-  while (!recorder.hasPolled) yield* sleep('real', pollIntervalMs)
+  while (!recorder.hasPolled) yield* sleep('monotonic', pollIntervalMs)
   const call = { socket, method: 'deeds', params: {}, timeoutMs: controlTimeoutMs }
   const reply = yield* ask(ctx.port(controlPort), controlTimeoutMs, 'request', call)
   if (reply.ok) recorder.addRecords(reply.value as readonly ActionRecord[])

@@ -83,7 +83,7 @@ function* listen(ctx: Context<ClusterDnsProtocol>, state: DnsState): Flow<void> 
     const reply = yield* ask(ctx.port(dnsPort), listenTimeoutMs, 'serve', state.args.listen)
     if (reply.ok) break
     ctx.show({ ready: false, problem: `cannot listen: ${reply.error.detail}` })
-    yield* sleep('real', retryMs)
+    yield* sleep('monotonic', retryMs)
   }
   state.phase = 'listening'
   ctx.show({ ready: true })

@@ -119,7 +119,7 @@ function* listen(ctx: EtcdContext, args: EtcdArgs, descriptor: ProtobufDescripto
       ctx.stop(problem)
       return undefined
     }
-    yield* sleep('real', listenRetryMs)
+    yield* sleep('monotonic', listenRetryMs)
   }
 }
 
@@ -141,13 +141,13 @@ function* watchMemberStatus(ctx: EtcdContext, gateway: Gateway): Flow<void> {
     }
     gateway.isMemberDown = true
     updateLeader(ctx, gateway, gateway.term, null)
-    yield* sleep('real', statusRetryMs)
+    yield* sleep('monotonic', statusRetryMs)
   }
 }
 
 function updateLeader(ctx: EtcdContext, gateway: Gateway, term: number, leader: string | null): void {
   if (leader !== null) ctx.cancel('leader')
-  else if (gateway.leader !== null) ctx.timer('leader', 'real', leaderlessTimeoutMs)
+  else if (gateway.leader !== null) ctx.timer('leader', 'monotonic', leaderlessTimeoutMs)
   gateway.term = term
   gateway.leader = leader
 }

@@ -39,7 +39,7 @@ export const pluginHostOf = (plugin: Plugin): Actor<PluginHostProtocol, PluginHo
     run: (plugin: Plugin, core: Scheduler, request: PluginRequest, podOf: SchedulerInformers['podOf']) => R
   ) =>
     function* (_ctx: unknown, { core, informers }: PluginHostState, request: PluginRequest): Flow<R | Rejection> {
-      while (!informers.hasSeen(request.seen)) yield* sleep('real', catchUpPollMs)
+      while (!informers.hasSeen(request.seen)) yield* sleep('monotonic', catchUpPollMs)
       try {
         return run(plugin, core, request, key => informers.podOf(key))
       } catch (error) {
@@ -55,7 +55,7 @@ export const pluginHostOf = (plugin: Plugin): Actor<PluginHostProtocol, PluginHo
     },
     on: {
       *ready(_ctx, { informers }) {
-        while (!informers.synced) yield* sleep('real', syncPollMs)
+        while (!informers.synced) yield* sleep('monotonic', syncPollMs)
       },
       filter: createHandler(runPluginFilter),
       score: createHandler(runPluginScore)

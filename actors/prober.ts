@@ -191,7 +191,7 @@ function* callFromPod(ctx: Context<ProberProtocol>, reply: Reply, state: ProberS
   const { from = call.probe, node } = call.probe
   pods.start()
   for (let waitedMs = 0; !pods.synced && waitedMs < listTimeoutMs; waitedMs += listPollMs)
-    yield* sleep('real', listPollMs)
+    yield* sleep('monotonic', listPollMs)
   const pod = chooseClientPod({ ...from, ...(node && { node }) }, [...pods.store.values()])
   if (typeof pod === 'string') return ctx.reply(reply, failedCall(pod))
   const problem = args.runtime === 'runc' && pod.spec.hostNetwork !== true ? yield* enterNetworkOf(ctx, pod) : undefined
@@ -232,7 +232,7 @@ function replyWithinTimeout(
   const respond = (result: ProbeCallResult): void =>
     ctx.reply(reply, { ...details, ...result, warnings: [...(details.warnings ?? []), ...(result.warnings ?? [])] })
   function* expire(): Flow<void> {
-    yield* sleep('real', timeoutMs)
+    yield* sleep('monotonic', timeoutMs)
     callFlow.cancel()
     const step = failedAt?.()
     respond({

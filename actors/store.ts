@@ -156,7 +156,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
     const hasMoreToShrink = member.stateMachine.shrink()
     // Serving a read can queue a command, as the renewal of a lease does.
     const hasMoreCommands = member.proposals.hasQueued && !member.diskMonitor.isRefilling
-    if (hasMoreEvents || hasMoreToShrink || hasMoreCommands) ctx.timer('continueBatch', 'real', 0)
+    if (hasMoreEvents || hasMoreToShrink || hasMoreCommands) ctx.timer('continueBatch', 'monotonic', 0)
 
     member.status.publishIndexes(ctx)
     member.diskMonitor.refillIfDue(ctx)

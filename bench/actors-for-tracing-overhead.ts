@@ -24,7 +24,7 @@ const watcher: Actor<WatcherProtocol, void, null> = {
       function* pollTrace(): Flow<void> {
         for (;;) {
           yield* ask(trace, timeoutMs, 'next', { recordsMax })
-          yield* sleep('real', pollMs)
+          yield* sleep('monotonic', pollMs)
         }
       }
       ctx.run(pollTrace())

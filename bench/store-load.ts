@@ -98,7 +98,7 @@ function* findLeader(members: readonly string[]): Flow<StoreRef> {
       const status = yield* ask(member as string as Ref<StoreMemberProtocol>, attemptTimeoutMs, 'status')
       if (status.ok && status.value.leader === member) return member as string as StoreRef
     }
-    yield* sleep('real', leaderPauseMs)
+    yield* sleep('monotonic', leaderPauseMs)
   }
 }
 
@@ -111,7 +111,7 @@ function* writeToAnyMember(members: readonly string[]): Flow<void> {
     const store = members[tries % members.length] as string as StoreRef
     const reply = yield* ask(store, attemptTimeoutMs, 'txn', put(keyOf(tries)))
     if (reply.ok) return
-    yield* sleep('real', attemptPauseMs)
+    yield* sleep('monotonic', attemptPauseMs)
   }
 }
 
@@ -148,7 +148,7 @@ function* measure(ctx: LoadContext, store: StoreRef, { op, inFlight, forMs }: Lo
     running--
   }
   for (let index = 0; index < inFlight; index++) ctx.run(runWorker())
-  while (running > 0) yield* sleep('real', pollMs)
+  while (running > 0) yield* sleep('monotonic', pollMs)
   return {
     perSecond: (done / forMs) * 1000,
     p50Ms: quantile(latencies, 0.5),
@@ -172,7 +172,7 @@ function* measureWatches(
     while (next < puts) yield* ask(store, askTimeoutMs, 'txn', put(watchedKeyOf(next++)))
   }
   for (let index = 0; index < inFlight; index++) ctx.run(runWorker())
-  while (counts.delivered < watchers * puts && ctx.nowMs < startMs + watchedTimeoutMs) yield* sleep('real', 1)
+  while (counts.delivered < watchers * puts && ctx.nowMs < startMs + watchedTimeoutMs) yield* sleep('monotonic', 1)
   const tookMs = ctx.nowMs - startMs
   counts.closing = true
   // This put wakes the watchers, so that they notice the end of the run.

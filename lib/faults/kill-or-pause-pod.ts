@@ -24,7 +24,7 @@ function* confirmPause({ node, pod }: PodAction): Flow<string | FaultError> {
     const paused = yield* ask(`${node}/kubelet` as Ref<Kubelet>, replyTimeoutMs, 'isPodPaused', pod)
     if (!paused.ok) break
     if (paused.value) return `paused ${podName}`
-    yield* sleep('real', pollMs)
+    yield* sleep('monotonic', pollMs)
   }
   return new FaultError(`${node} did not pause ${podName}: check its kubelet and runtime with \`kabuki status\``, [
     'targets',

@@ -75,7 +75,7 @@ function* watchForever(client: ApiClient, namespace: string, watcher: Watcher, v
       }
       source.close()
     }
-    yield* sleep('real', retryMs)
+    yield* sleep('monotonic', retryMs)
   }
 }
 

@@ -33,7 +33,7 @@ const effects: readonly ApiRule['effect'][] = [
  * end of the run.
  */
 function* enforce(counter: RuleCounter, apiservers: readonly string[], seed: number, hits: number[]): Flow<void> {
-  yield* sleep('real', roundMs)
+  yield* sleep('monotonic', roundMs)
   for (let round = 0; (round + 2) * roundMs <= forMs - 10_000; round++) {
     const rules = effects.flatMap((effect, index) =>
       [undefined, 'system:root'].map(user => {
@@ -48,7 +48,7 @@ function* enforce(counter: RuleCounter, apiservers: readonly string[], seed: num
       })
     )
     yield* ask(ruleCounterAddress, 60_000, 'enforce', { rules, apiservers })
-    yield* sleep('real', roundMs)
+    yield* sleep('monotonic', roundMs)
     for (const [id, count] of Object.entries(counter.counts)) (hits[Number.parseInt(id, 10)] as number) += count.hits
   }
   yield* ask(ruleCounterAddress, 60_000, 'enforce', { rules: [], apiservers })

@@ -179,14 +179,14 @@ export class PortHarness implements DispatcherHost, PortServices {
   }
 
   #pump(): void {
-    this.dispatcher.fireDueTimers('real', performance.now())
+    this.dispatcher.fireDueTimers('monotonic', performance.now())
     this.dispatcher.fireDueTimers('cluster', this.clock.nowMs())
     this.dispatcher.drain()
     this.dispatcher.settle()
     clearTimeout(this.#timer)
     const cluster = this.dispatcher.dueMs('cluster')
     const clusterDelay = cluster === Number.POSITIVE_INFINITY ? cluster : this.clock.realDelayMs(cluster)
-    const delay = Math.min(this.dispatcher.dueMs('real') - performance.now(), clusterDelay)
+    const delay = Math.min(this.dispatcher.dueMs('monotonic') - performance.now(), clusterDelay)
     if (delay < Number.POSITIVE_INFINITY)
       this.#timer = setTimeout(() => this.#pump(), Math.max(0, Math.min(delay, 1e9)))
   }

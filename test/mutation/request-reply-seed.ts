@@ -31,7 +31,7 @@ const echoActor: Actor<EchoProtocol, boolean, void> = {
   },
   on: {
     *question(ctx, _state, question): Flow<string> {
-      yield* sleep('real', ctx.random() * replyDelayMsMax)
+      yield* sleep('monotonic', ctx.random() * replyDelayMsMax)
       return question
     }
   }

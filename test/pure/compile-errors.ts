@@ -38,9 +38,9 @@ export function messages(): void {
 }
 
 export function context(): void {
-  ctx.timer('expiry', 'real', 10)
+  ctx.timer('expiry', 'monotonic', 10)
   // @ts-expect-error an undeclared timer
-  ctx.timer('renewal', 'real', 10)
+  ctx.timer('renewal', 'monotonic', 10)
   // @ts-expect-error a timer without its clock
   ctx.timer('expiry', 10)
   // @ts-expect-error no such clock

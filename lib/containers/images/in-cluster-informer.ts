@@ -81,7 +81,7 @@ export class InClusterInformer {
       if (response?.status !== 200) {
         if (lastError !== errorMessageOf(response)) this.#process.err(`waits for ${list}: ${errorMessageOf(response)}`)
         lastError = errorMessageOf(response)
-        yield* sleep('real', retryMs)
+        yield* sleep('monotonic', retryMs)
         continue
       }
       lastError = ''
@@ -92,7 +92,10 @@ export class InClusterInformer {
         new Map(items.map(item => [objectPath(list, item.metadata), item.metadata]))
       )
       if (this.#lists.size === count) this.#process.run(this.#reconcile(reconcile))
-      yield* sleep('real', (yield* waitForChange(this.#process, list, metadata.resourceVersion)) ? debounceMs : retryMs)
+      yield* sleep(
+        'monotonic',
+        (yield* waitForChange(this.#process, list, metadata.resourceVersion)) ? debounceMs : retryMs
+      )
     }
   }
 
@@ -112,7 +115,7 @@ export class InClusterInformer {
     while (this.#isStale) {
       this.#isStale = false
       if (yield* reconcile()) continue
-      yield* sleep('real', retryMs)
+      yield* sleep('monotonic', retryMs)
       this.#isStale = true
     }
     this.#isReconciling = false

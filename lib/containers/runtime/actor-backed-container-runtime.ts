@@ -151,7 +151,7 @@ export abstract class ActorRuntime {
       if (outcome.ok || !outcome.error.definite || attempt === attemptsMax) return outcome
       if (outcome.error.code !== 'unreachable' && outcome.error.code !== 'overloaded') return outcome
       if (outcome.error.code === 'unreachable') this.#options.ensureStarted()
-      yield* sleep('real', retryDelayMs)
+      yield* sleep('monotonic', retryDelayMs)
     }
   }
 
@@ -181,7 +181,7 @@ export abstract class ActorRuntime {
     for (let attempt = 1; attempt <= signalAttemptsMax; attempt++) {
       const outcome = yield* request()
       if (outcome.ok) return
-      yield* sleep('real', retryDelayMs)
+      yield* sleep('monotonic', retryDelayMs)
     }
   }
 
@@ -200,7 +200,7 @@ export abstract class ActorRuntime {
     for (let attempt = 1; attempt <= refreshAttemptsMax; attempt++) {
       const outcome = yield* ask(this.#options.actor, refreshTimeoutMs, 'refresh', volumes)
       if (outcome.ok || outcome.error.code === 'unreachable') return
-      yield* sleep('real', retryDelayMs)
+      yield* sleep('monotonic', retryDelayMs)
     }
   }
 
@@ -214,7 +214,7 @@ export abstract class ActorRuntime {
   /** Waits until the container is not paused or the timeout expires. Returns how much of the timeout is left. */
   *#waitUntilResumed(id: string, timeoutMs: number): Flow<number> {
     let remainingMs = timeoutMs
-    for (; this.#paused.has(id) && remainingMs > 0; remainingMs -= retryDelayMs) yield* sleep('real', retryDelayMs)
+    for (; this.#paused.has(id) && remainingMs > 0; remainingMs -= retryDelayMs) yield* sleep('monotonic', retryDelayMs)
     return remainingMs
   }
 

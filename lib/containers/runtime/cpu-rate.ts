@@ -1,5 +1,5 @@
 // Computes a container's CPU usage in cores from its cumulative CPU time. The code is pure, and timestamps come from
-// the real clock.
+// the monotonic clock.
 
 export interface CpuSample {
   readonly atMs: number

@@ -34,7 +34,7 @@ export class Freezer {
   *gate(flow: Flow<void>): Flow<void> {
     try {
       for (let result: unknown; ; ) {
-        while (this.isFrozen) yield* sleep('real', pollMs)
+        while (this.isFrozen) yield* sleep('monotonic', pollMs)
         const step = flow.next(result)
         if (step.done === true) return
         result = yield step.value

@@ -50,6 +50,6 @@ export function* awaitMock(
         (yield* ask(sockets, 2 * dialTimeoutMs, 'dial', { address: ip, port, from: ip, timeoutMs: dialTimeoutMs })).ok
       )
         return
-    yield* sleep('real', pollMs)
+    yield* sleep('monotonic', pollMs)
   }
 }

@@ -93,7 +93,7 @@ export class ContainerShell {
   /** Returns the ID of a run that can serve requests, and starts the companion if necessary. */
   *#ensureRun(): Flow<number> {
     if (this.isMainRunning) return mainRunId
-    while (this.#companion === 'starting') yield* sleep('real', startPollMs)
+    while (this.#companion === 'starting') yield* sleep('monotonic', startPollMs)
     if (this.#companion === 'none') {
       this.#companion = 'starting'
       this.#companion = (yield* this.#start(companionArgv, companionRunId)) ? 'runs' : 'none'

@@ -15,11 +15,11 @@ export function createSimulatedCryptoPort(): Actor<CryptoProtocol, void, null> {
     on: {
       *hash(ctx, _state, { password }): Flow<string> {
         const salt = Math.floor(ctx.random() * 2 ** 32).toString(36)
-        yield* sleep('real', hashMs)
+        yield* sleep('monotonic', hashMs)
         return hashOf(salt, password)
       },
       *matches(_ctx, _state, { password, hash }): Flow<boolean> {
-        yield* sleep('real', hashMs)
+        yield* sleep('monotonic', hashMs)
         const [, salt = ''] = hash.split('$')
         return hash === hashOf(salt, password)
       },

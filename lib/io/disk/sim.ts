@@ -21,7 +21,7 @@ export function createSimulatedDiskPort(disk: MachineDisk, owner: string): Actor
   return { name: 'disk', init: () => null, on: { ...journalHandlers(disk, volume), ...fileHandlers(disk, volume) } }
 }
 
-const waitForDisk = (disk: MachineDisk): Flow<void> => sleep('real', disk.syncUs() / 1000)
+const waitForDisk = (disk: MachineDisk): Flow<void> => sleep('monotonic', disk.syncUs() / 1000)
 
 function* syncChange(disk: MachineDisk, makeDurable: () => void): Flow<void | Rejection> {
   yield* waitForDisk(disk)

@@ -51,7 +51,7 @@ export class StubResolver {
     const bytes = Uint8Array.of(...length, ...query)
     const request = { transport, address, port: nameServerPort, from: this.#from, bytes, timeoutMs, bodyBytesMax }
     const response = yield* ask(this.#sockets, timeoutMs + graceMs, 'exchange', request)
-    if (!response.ok && response.error.code === 'ECONNREFUSED') yield* sleep('real', retryDelayMs)
+    if (!response.ok && response.error.code === 'ECONNREFUSED') yield* sleep('monotonic', retryDelayMs)
     return response.ok ? readResponse(id, response.value.subarray(length.length)) : undefined
   }
 }

@@ -70,7 +70,7 @@ export class SimulatedConnection {
 
   /** Waits until the client gives up. */
   *timeOut(): Flow<Rejection> {
-    yield* sleep('real', this.remainingMs())
+    yield* sleep('monotonic', this.remainingMs())
     return this.fail('ETIMEDOUT')
   }
 }

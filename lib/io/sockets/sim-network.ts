@@ -112,7 +112,7 @@ export class SimulatedNetwork {
       const waitMs = arrives ? randomLinkDelayMs(route.out, random) + randomLinkDelayMs(route.back, random) : resendInMs
       // A packet that is resent within the last millisecond is too late.
       if (waitMs + 1 > connection.remainingMs()) return yield* connection.timeOut()
-      if (waitMs > 0) yield* sleep('real', waitMs)
+      if (waitMs > 0) yield* sleep('monotonic', waitMs)
       if (arrives) return undefined
     }
   }

@@ -50,9 +50,9 @@ export class GracefulShutdown {
     yield* ask(ctx.self, leaveTimeoutMs, 'withdraw')
     this.#phase = 'draining'
     const deadlineMs = ctx.nowMs + drainTimeoutMs
-    while (ctx.nowMs < deadlineMs && (yield* this.#hasClients())) yield* sleep('real', drainPollMs)
+    while (ctx.nowMs < deadlineMs && (yield* this.#hasClients())) yield* sleep('monotonic', drainPollMs)
     endWatches()
-    yield* sleep('real', flushMs)
+    yield* sleep('monotonic', flushMs)
     ctx.stop('it was stopped')
   }
 

@@ -151,7 +151,7 @@ export class ApiServer {
     this.reflector.start()
     this.components.storage.transformer.start(() => this.reflector.requestReload())
     watchSettingsFiles(this.components.storage, this.components.authenticator, this.components.settings)
-    this.#ctx.timer('bookmarks', 'real', bookmarkEveryMs)
+    this.#ctx.timer('bookmarks', 'monotonic', bookmarkEveryMs)
   }
 
   /** Loads the generated schemas from the bytes of their resource file. */
@@ -349,14 +349,14 @@ export class ApiServer {
    * replied.
    */
   *awaitWatchFaults(): Flow<void> {
-    while (this.#watchFaultFlows.some(({ done }) => !done)) yield* sleep('real', watchFaultPollMs)
+    while (this.#watchFaultFlows.some(({ done }) => !done)) yield* sleep('monotonic', watchFaultPollMs)
     this.#watchFaultFlows = []
   }
 
   // Time --------------------------------------------------------------------------------------------
 
   sendBookmarks(): void {
-    this.#ctx.timer('bookmarks', 'real', bookmarkEveryMs)
+    this.#ctx.timer('bookmarks', 'monotonic', bookmarkEveryMs)
     this.#bookmarkRounds++
     if (this.#bookmarkRounds % bookmarkRoundsPerProgress === 0) this.components.storage.cache.notifyProgress()
     this.#convertedWatches.sendBookmarks()

@@ -38,7 +38,7 @@ export function watchSettingsFiles(
 
 /** `apply` receives the parsed content of the file and returns its validation errors. */
 function* pollFile(ctx: ServerContext, path: string, apply: ApplySettings): Flow<void> {
-  for (let previousText = ''; ; yield* sleep('real', readEveryMs)) {
+  for (let previousText = ''; ; yield* sleep('monotonic', readEveryMs)) {
     const result = yield* ask(ctx.port(namedFilesPort), readTimeoutMs, 'read', { path })
     const text = result.ok ? result.value : `# ${result.error.detail}`
     if (text === previousText) continue

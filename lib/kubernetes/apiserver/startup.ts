@@ -165,6 +165,6 @@ function* listen(
       ctx.stop(problem)
       return undefined
     }
-    yield* sleep('real', listenRetryMs)
+    yield* sleep('monotonic', listenRetryMs)
   }
 }

@@ -424,7 +424,7 @@ export class ApiClient {
       if (!outcome.ok && options.failsFast === true && attempts >= this.#options.apiservers.length) return result
       const delayMs = this.#retryDelayMs(request, outcome, result, attempts, backOff)
       if (delayMs === undefined || this.#ctx.nowMs + delayMs >= deadlineMs) return result
-      if (delayMs > 0) yield { step: 'sleep', clock: 'real', delayMs }
+      if (delayMs > 0) yield { step: 'sleep', clock: 'monotonic', delayMs }
     }
   }
 

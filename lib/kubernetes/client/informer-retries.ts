@@ -48,7 +48,7 @@ export class InformerRetries {
 
   /** Waits only briefly. It is for failures that have no counterpart upstream. */
   *waitBriefly(): Flow<void> {
-    yield* sleep('real', this.#quickBackOff.nextMs())
+    yield* sleep('monotonic', this.#quickBackOff.nextMs())
   }
 
   *wait(error: ApiError | undefined): Flow<void> {

@@ -88,7 +88,7 @@ export interface InformerOptions<T extends ApiObject> {
 /** Describes why an informer cannot list or watch its collection. */
 export interface InformerFailure {
   readonly error: ApiError // The most recent error.
-  readonly sinceMs: number // When the first failed attempt started, on the real clock.
+  readonly sinceMs: number // When the first failed attempt started, on the monotonic clock.
   readonly count: number // The number of consecutive failed attempts.
 }
 

@@ -1,6 +1,6 @@
 // Elects a leader among several candidates through a coordination.k8s.io Lease, like client-go's leader election.
 //
-// A candidate takes over when a full lease duration has passed on its own real clock since it observed the last
+// A candidate takes over when a full lease duration has passed on its own monotonic clock since it observed the last
 // renewal. A leader stops when its renewals have failed for `renewDeadlineMs`, which is sooner if it runs all the time.
 //
 // As upstream, there is no fencing. A leader that was paused past its Lease works beside its successor until its
@@ -97,7 +97,7 @@ export class LeaderElector {
   #outwaitFlow: FlowHandle | undefined
   /** The record of a dead holder that has expired on the cluster clock. */
   #outwaitedRecord: string | undefined
-  /** `atMs` is when the lease's current record was first observed, on the real clock. */
+  /** `atMs` is when the lease's current record was first observed, on the monotonic clock. */
   #observedLease: { readonly lease: Lease; readonly record: string; readonly atMs: number } | undefined
   #observedLeader = ''
   #isFailover = false
@@ -201,7 +201,7 @@ export class LeaderElector {
     this.#outwaitFlow?.cancel()
     this.#recordElection()
     onStartedLeading(this.#isFailover)
-    while (yield* this.#renewBeforeDeadline()) yield* sleep('real', retryPeriodMs)
+    while (yield* this.#renewBeforeDeadline()) yield* sleep('monotonic', retryPeriodMs)
     this.#leading = false
     // Clear the handle first, because the `onStoppedLeading` callback may start a new campaign.
     this.#campaignFlow = undefined
@@ -235,7 +235,7 @@ export class LeaderElector {
         // The lease is free but could not be acquired. Retry soon, because its namespace may not exist yet while the
         // cluster starts.
         this.#setAwaitedHolder('')
-        yield* sleep('real', backOff.nextMs())
+        yield* sleep('monotonic', backOff.nextMs())
       }
     }
     this.#setAwaitedHolder('')
@@ -244,7 +244,7 @@ export class LeaderElector {
   *#standBy(waitMs: number): Flow<void> {
     this.#isStandingBy = true
     try {
-      yield* sleep('real', waitMs)
+      yield* sleep('monotonic', waitMs)
     } finally {
       this.#isStandingBy = false
     }
@@ -321,7 +321,7 @@ export class LeaderElector {
     while (this.#ctx.nowMs < deadlineMs) {
       const nextAttemptMs = Math.min(this.#ctx.nowMs + retryPeriodMs, deadlineMs)
       if (yield* this.#renew(deadlineMs)) return true
-      yield* sleep('real', Math.max(0, nextAttemptMs - this.#ctx.nowMs))
+      yield* sleep('monotonic', Math.max(0, nextAttemptMs - this.#ctx.nowMs))
     }
     const lease = this.#observedLease?.lease as Lease
     const why = attributeLoss(lease, candidate, {

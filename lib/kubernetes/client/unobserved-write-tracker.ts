@@ -91,7 +91,7 @@ export class WriteTracker {
     }
   }
 
-  /** When the oldest unobserved write expires, on the real clock. */
+  /** When the oldest unobserved write expires, on the monotonic clock. */
   get dueMs(): number {
     let dueMs = Number.POSITIVE_INFINITY
     for (const [first] of this.#unobserved.values()) dueMs = Math.min(dueMs, first?.expiresAtMs ?? dueMs)

@@ -21,7 +21,7 @@ import {
 import { Heap, type HeapMember } from '../../runtime/std/index.js'
 
 export interface QueueContext {
-  readonly nowMs: number // The current time on the real clock.
+  readonly nowMs: number // The current time on the monotonic clock.
   readonly clusterMs: number
   attribution?: Attribution
   onInspect?(inspector: Inspector): unknown
@@ -62,7 +62,7 @@ export class WorkQueue<K extends string = string> {
   readonly #attributions = new Map<K, Attribution>() // The causes of the keys that are queued or dirty.
   readonly #failures = new Map<K, number>()
   readonly #delayed = {
-    real: { heap: new Heap<DelayedKey<K>>(isEarlier), byKey: new Map<K, DelayedKey<K>>() },
+    monotonic: { heap: new Heap<DelayedKey<K>>(isEarlier), byKey: new Map<K, DelayedKey<K>>() },
     cluster: { heap: new Heap<DelayedKey<K>>(isEarlier), byKey: new Map<K, DelayedKey<K>>() }
   }
   #lastOrder = 0
@@ -124,7 +124,7 @@ export class WorkQueue<K extends string = string> {
   }
 
   /** Adds the key after its backoff delay, which doubles with each call until `forget` is called. */
-  addRateLimited(key: K, clock: Clock = 'real'): void {
+  addRateLimited(key: K, clock: Clock = 'monotonic'): void {
     const failures = this.#failures.get(key) ?? 0
     this.#failures.set(key, failures + 1)
     const baseMs = this.#options.backOffBaseMs ?? backOffBaseMs
@@ -147,7 +147,7 @@ export class WorkQueue<K extends string = string> {
 
   /** Queues the keys whose delay has elapsed. `take` also does this. */
   wake(): void {
-    this.#wake('real')
+    this.#wake('monotonic')
     this.#wake('cluster')
   }
 
@@ -174,10 +174,10 @@ export class WorkQueue<K extends string = string> {
 
   readonly #inspect: Inspector = ({ queues }) => {
     const delayedOn = (clock: Clock) => {
-      const nowMs = clock === 'real' ? this.#ctx.nowMs : this.#ctx.clusterMs
+      const nowMs = clock === 'monotonic' ? this.#ctx.nowMs : this.#ctx.clusterMs
       return this.#delayed[clock].heap.members.map(({ key, atMs }) => ({ key, inMs: Math.round(atMs - nowMs) }))
     }
-    const delayed = [...delayedOn('real'), ...delayedOn('cluster')].sort((a, b) => a.inMs - b.inMs)
+    const delayed = [...delayedOn('monotonic'), ...delayedOn('cluster')].sort((a, b) => a.inMs - b.inMs)
     queues.push({
       queued: [...this.#queued].slice(0, inspectedItemsMax),
       queuedCount: this.#queued.size,
@@ -198,7 +198,7 @@ export class WorkQueue<K extends string = string> {
   }
 
   #now(clock: Clock): number {
-    if (clock === 'real') return this.#ctx.nowMs
+    if (clock === 'monotonic') return this.#ctx.nowMs
     const { clusterMs } = this.#ctx
     // If the machine's clock was set back, shift the deadlines so that delays keep their length. client-go gets the
     // same effect from a monotonic clock.

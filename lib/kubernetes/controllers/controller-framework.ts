@@ -56,8 +56,8 @@ export interface ControllerDefinition {
   /** The names of other controllers that this one will need. They are started at the same time. */
   readonly alsoStarts: readonly string[]
   /**
-   * Delays the start after the first triggering object, on the real clock, so that a controller that only cleans up
-   * does not compete with a rollout. An object that is deleted or terminating starts the controller immediately.
+   * Delays the start after the first triggering object, on the monotonic clock, so that a controller that only cleans
+   * up does not compete with a rollout. An object that is deleted or terminating starts the controller immediately.
    */
   readonly startDelayMs?: number
   /**
@@ -275,7 +275,7 @@ export class ControllerScope {
 
   dueMs(clock: Clock): number {
     const queuesMs = Math.min(Number.POSITIVE_INFINITY, ...this.#loops.map(({ queue }) => queue.dueMs(clock)))
-    return clock === 'real' ? Math.min(queuesMs, this.#publishedProblem.dueMs, this.#writes.dueMs) : queuesMs
+    return clock === 'monotonic' ? Math.min(queuesMs, this.#publishedProblem.dueMs, this.#writes.dueMs) : queuesMs
   }
 
   delays(): Delay[] {
@@ -338,7 +338,7 @@ export class ControllerScope {
       loop.awaitingWrites.push({ key, writeSequence: this.#writes.lastSequence })
       this.#problems.record(key, typeof outcome === 'string' ? undefined : outcome.blockedBy, this.ctx.nowMs)
       if (outcome === 'done') loop.queue.forget(key)
-      else loop.queue.addRateLimited(key, 'real')
+      else loop.queue.addRateLimited(key, 'monotonic')
     }
     loop.activeWorkers--
   }

@@ -61,7 +61,7 @@ export class ControllerSupervisor {
   *restartAfterBackOff(definition: ControllerDefinition): Flow<void> {
     const backOff = this.#backOffsByName.get(definition.name) ?? new BackOff(restartLimits, this.#ctx.random)
     this.#backOffsByName.set(definition.name, backOff)
-    yield* sleep('real', backOff.nextMs())
+    yield* sleep('monotonic', backOff.nextMs())
     this.start(definition)
   }
 

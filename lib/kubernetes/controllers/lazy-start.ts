@@ -165,7 +165,7 @@ export class LazyControllerStarter {
 
   *#startAfterDelay(definition: ControllerDefinition, delayMs: number): Flow<void> {
     for (let remainingMs = delayMs; remainingMs > 0; remainingMs -= urgencyCheckIntervalMs) {
-      yield { step: 'sleep', clock: 'real', delayMs: Math.min(remainingMs, urgencyCheckIntervalMs) }
+      yield { step: 'sleep', clock: 'monotonic', delayMs: Math.min(remainingMs, urgencyCheckIntervalMs) }
       if (this.#isSynced && definition.isUrgent?.(this.#objects()) === true) break
     }
     this.#markNeeded(definition)
@@ -191,7 +191,7 @@ export class LazyControllerStarter {
       [...this.#watches.values()].map(({ informer }) => informer.resourceVersion).join()
     for (let waitedMs = 0; waitedMs < settleWaitMsMax; waitedMs += settleMs) {
       const before = currentRevisions()
-      yield { step: 'sleep', clock: 'real', delayMs: settleMs }
+      yield { step: 'sleep', clock: 'monotonic', delayMs: settleMs }
       if (this.#watches.get(groupResource(resources.nodes))?.informer.store.size !== 0 && currentRevisions() === before)
         break
     }
@@ -204,7 +204,7 @@ export class LazyControllerStarter {
         .filter(({ resource }) => resource === 'discovered')
         .map(trigger => ({ definition, interest: trigger }))
     )
-    yield { step: 'sleep', clock: 'real', delayMs }
+    yield { step: 'sleep', clock: 'monotonic', delayMs }
     while (discoveryTriggers.some(({ definition }) => !this.#triggered.has(definition))) {
       this.#discoveryState = 'running'
       const discovery = yield* discover(this.#client)
@@ -228,7 +228,7 @@ export class LazyControllerStarter {
       this.#hasDiscovered = true
       const isCurrent = this.#discoveryState === 'running'
       if (isCurrent) this.#discoveryState = 'asleep'
-      yield { step: 'sleep', clock: 'real', delayMs: isCurrent ? discoveryIntervalMs : rediscoverAfterMs }
+      yield { step: 'sleep', clock: 'monotonic', delayMs: isCurrent ? discoveryIntervalMs : rediscoverAfterMs }
     }
   }
 }

@@ -11,15 +11,15 @@ export interface ScopeState {
 
 export const createScopeState = (scope: ControllerScope): ScopeState => ({
   scope,
-  armedMs: { real: Number.POSITIVE_INFINITY, cluster: Number.POSITIVE_INFINITY }
+  armedMs: { monotonic: Number.POSITIVE_INFINITY, cluster: Number.POSITIVE_INFINITY }
 })
 
 export const scopeHandlers: Omit<Actor<JoinProtocol, never, ScopeState, Clock>, 'name' | 'init'> = {
   on: { join: (ctx, { scope }, id) => scope.joins.join(id, () => ctx.defer()) },
   // A timer only wakes the actor. The work that is due is started in `settled`.
   timers: {
-    real(_, { armedMs }) {
-      armedMs.real = Number.POSITIVE_INFINITY
+    monotonic(_, { armedMs }) {
+      armedMs.monotonic = Number.POSITIVE_INFINITY
     },
     cluster(_, { armedMs }) {
       armedMs.cluster = Number.POSITIVE_INFINITY
@@ -28,7 +28,7 @@ export const scopeHandlers: Omit<Actor<JoinProtocol, never, ScopeState, Clock>, 
   delays: (_, { scope }) => scope.delays(),
   settled(ctx, state) {
     state.scope.settled()
-    armTimer(ctx, state, 'real')
+    armTimer(ctx, state, 'monotonic')
     armTimer(ctx, state, 'cluster')
   }
 }
@@ -38,5 +38,5 @@ function armTimer(ctx: Context<JoinProtocol, Clock>, { scope, armedMs }: ScopeSt
   if (dueMs === armedMs[clock]) return
   armedMs[clock] = dueMs
   if (dueMs === Number.POSITIVE_INFINITY) ctx.cancel(clock)
-  else ctx.timer(clock, clock, dueMs - (clock === 'real' ? ctx.nowMs : ctx.clusterMs))
+  else ctx.timer(clock, clock, dueMs - (clock === 'monotonic' ? ctx.nowMs : ctx.clusterMs))
 }

@@ -15,6 +15,6 @@ export function* exposeRange(
   for (;;) {
     const reply = yield* ask(ctx.port(socketsPort), portTimeoutMs, 'expose', { range })
     if (reply.ok) onResult(reply.value)
-    yield* sleep('real', intervalMs)
+    yield* sleep('monotonic', intervalMs)
   }
 }

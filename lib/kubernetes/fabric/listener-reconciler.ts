@@ -96,7 +96,7 @@ export class ListenerReconciler {
       this.#isReconciling = false
     }
     this.#dependencies.onReconciled()
-    if (this.#failing.size > 0) this.#dependencies.ctx.timer('retry', 'real', retryMs)
+    if (this.#failing.size > 0) this.#dependencies.ctx.timer('retry', 'monotonic', retryMs)
   }
 
   #computeDesired(): Map<string, ServiceListener> {

@@ -60,7 +60,7 @@ export class FabricNodes {
   *#requestMissingRules(nodes: readonly FabricNode[]): Flow<void> {
     while (nodes === this.#nodes && nodes.some(({ rules }) => !rules.isWritten)) {
       for (const { proxy, rules } of nodes) if (!rules.isWritten) this.#ctx.tell(proxy, 'rewriteRules')
-      yield* sleep('real', requestIntervalMs)
+      yield* sleep('monotonic', requestIntervalMs)
     }
   }
 }

@@ -34,7 +34,7 @@ export function* routeToDashboard(
   while (ctx.nowMs < deadlineMs) {
     const reply = yield* ask(dashboard, deadlineMs - ctx.nowMs, 'place')
     if (reply.ok) return { endpoints: [toHostDestination(reply.value)] }
-    yield* sleep('real', retryMs)
+    yield* sleep('monotonic', retryMs)
   }
   return { endpoints: [] }
 }
@@ -46,6 +46,6 @@ export function* startDnsServer(ctx: Context<unknown>, { actor, supervisor }: Bu
   while (ctx.nowMs < deadlineMs) {
     const reply = yield* ask(actor, deadlineMs - ctx.nowMs, 'isListening')
     if (reply.ok && reply.value) return
-    yield* sleep('real', retryMs)
+    yield* sleep('monotonic', retryMs)
   }
 }

@@ -158,7 +158,7 @@ export interface ExecResult {
 export interface ExecCommand {
   readonly argv: readonly string[]
   readonly stdin?: Uint8Array
-  readonly timeoutMs: number // The timeout on the real clock.
+  readonly timeoutMs: number // The timeout on the monotonic clock.
 }
 
 /** An interactive exec or attach session, whose streams are connected to a client while it runs. */

@@ -47,12 +47,12 @@ export class SyncLoop {
 
   *run(): Flow<void> {
     const { workers, runtimes, runtimeMonitor, evictor, plugins } = this.#dependencies
-    for (const runtime of runtimes.all) while (!(yield* runtime.recover())) yield* sleep('real', recoverRetryMs)
+    for (const runtime of runtimes.all) while (!(yield* runtime.recover())) yield* sleep('monotonic', recoverRetryMs)
     if (plugins !== undefined) yield* plugins.start()
     this.#watchPods()
     if (runtimes.defaultRuntime.capabilities.programs) evictor.start()
     for (;;) {
-      yield* sleep('real', relistIntervalMs)
+      yield* sleep('monotonic', relistIntervalMs)
       if (workers.size !== this.#publishedPodCount) this.#publishFacts()
       yield* runtimeMonitor.relist()
     }

@@ -52,7 +52,7 @@ export class ServedPorts {
       if (reply.ok) this.#open.add(port)
       else {
         this.#ctx.log('cannot serve a port of the node', { port, code: reply.error.code, detail: reply.error.detail })
-        yield* sleep('real', listenMs)
+        yield* sleep('monotonic', listenMs)
       }
     }
     this.#isReconciling = false

@@ -55,7 +55,7 @@ export class RuleWriter {
       this.#isSynced = reply.ok
       if (reply.ok) continue
       this.#ctx.log('cannot write the rules of Services', { detail: reply.error.detail })
-      yield* sleep('real', retryMs)
+      yield* sleep('monotonic', retryMs)
     }
   }
 }

@@ -53,7 +53,7 @@ export function* listenForScrapes(
     const listening = yield* ask(ctx.port(httpPort), listenTimeoutMs, 'listen', listener)
     if (listening.ok) return ctx.log('serving metrics', { port })
     ctx.log('cannot serve metrics', { port, code: listening.error.code })
-    yield* sleep('real', waitMs)
+    yield* sleep('monotonic', waitMs)
   }
 }
 

@@ -46,7 +46,7 @@ export const monitoredStore = <S extends StoreState>(store: Extensible<S>): Exte
     ports: [httpPort],
     init(ctx, state, { metrics }) {
       ctx.run(listenForScrapes(ctx, metrics.firstPort))
-      ctx.timer('probe', 'real', probeEveryMs)
+      ctx.timer('probe', 'monotonic', probeEveryMs)
       return new StoreMonitor(ctx, state)
     },
     on: {
@@ -56,7 +56,7 @@ export const monitoredStore = <S extends StoreState>(store: Extensible<S>): Exte
     },
     timers: {
       probe(ctx, monitor) {
-        ctx.timer('probe', 'real', probeEveryMs)
+        ctx.timer('probe', 'monotonic', probeEveryMs)
         monitor.requests.expire()
         monitor.probePeers()
       }

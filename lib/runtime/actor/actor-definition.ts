@@ -84,13 +84,13 @@ export class Rejection {
 }
 
 /** `real` is monotonic and never scaled. `cluster` is the cluster's wall clock, which can be scaled and advanced. */
-export type Clock = 'real' | 'cluster'
+export type Clock = 'monotonic' | 'cluster'
 /**
  * Returns the value for the given clock. It is called in every turn, so it avoids `byClock[clock]`, which V8 would look
  * up afresh each time.
  */
 export const selectByClock = <V>(byClock: Readonly<Record<Clock, V>>, clock: Clock): V =>
-  clock === 'real' ? byClock.real : byClock.cluster
+  clock === 'monotonic' ? byClock.monotonic : byClock.cluster
 
 /**
  * A token from `ctx.defer()` for replying to a request in a later turn. It can be used once, and only by the
@@ -157,7 +157,7 @@ export interface Context<P, T extends string = never> {
   readonly self: Ref<P>
   /** The incarnation number, which changes at each restart. It is unique among all actors of the thread. */
   readonly incarnation: number
-  readonly nowMs: number // The real clock, which is monotonic and never scaled.
+  readonly nowMs: number // The monotonic clock, which is monotonic and never scaled.
   /**
    * The cluster clock, in milliseconds since 1970. It can be scaled and advanced. Only a fault or a reset moves it
    * backwards.
@@ -238,7 +238,7 @@ export interface Delay {
 /** Extra actor state for observers. It changes too often to be published as facts, so it is read on demand. */
 export interface ActorDetails {
   readonly facts: Readonly<Record<string, string | number | boolean>>
-  /** The timeout that the actor is waiting for: when it is due on the actor's real clock, and its total length. */
+  /** The timeout that the actor is waiting for: when it is due on the actor's monotonic clock, and its total length. */
   readonly timeout?: { readonly dueMs: number; readonly lengthMs: number } | undefined
 }
 
@@ -292,8 +292,8 @@ export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
    */
   readonly mailboxMax?: number
   /**
-   * The short timers on the real clock that run even in an idle cluster. An advance of the cluster clock does not wait
-   * for them.
+   * The short timers on the monotonic clock that run even in an idle cluster. An advance of the cluster clock does not
+   * wait for them.
    */
   readonly backgroundTimers?: readonly string[]
   /** The kinds of port that the actor uses. The host loads them before it starts the actor. */

@@ -48,7 +48,7 @@ export class ActorEntry {
   readonly monitoredBy = new Set<string>() // The actors to notify when this incarnation exits.
   /** The actors that this incarnation monitors and whose exit has not been reported yet. */
   readonly monitoring = new Set<string>()
-  readonly wakeups: { readonly real: Wakeup; readonly cluster: Wakeup }
+  readonly wakeups: { readonly monotonic: Wakeup; readonly cluster: Wakeup }
   /**
    * The actor's nodes in two queues: the actors with messages to handle, and the actors whose `settled` hook is due.
    */
@@ -66,7 +66,7 @@ export class ActorEntry {
     this.parentIncarnation = parentIncarnation
     this.mailbox = new Mailbox(cell.actor.mailboxMax)
     const atMs = Number.POSITIVE_INFINITY
-    this.wakeups = { real: { atMs, heapIndex: -1, entry: this }, cluster: { atMs, heapIndex: -1, entry: this } }
+    this.wakeups = { monotonic: { atMs, heapIndex: -1, entry: this }, cluster: { atMs, heapIndex: -1, entry: this } }
   }
 
   get metrics(): ActorMetrics {
@@ -92,7 +92,7 @@ const byTime = (a: Wakeup, b: Wakeup): boolean => a.atMs < b.atMs
  * when it resumes.
  */
 export class WakeupQueue {
-  readonly #heaps = { real: new Heap<Wakeup>(byTime), cluster: new Heap<Wakeup>(byTime) }
+  readonly #heaps = { monotonic: new Heap<Wakeup>(byTime), cluster: new Heap<Wakeup>(byTime) }
 
   dueMs(clock: Clock): number {
     return selectByClock(this.#heaps, clock).peek()?.atMs ?? Number.POSITIVE_INFINITY
@@ -110,12 +110,12 @@ export class WakeupQueue {
 
   /** Call this whenever the actor's timers may have changed. */
   update(entry: ActorEntry): void {
-    this.#updateForClock(entry, 'real')
+    this.#updateForClock(entry, 'monotonic')
     this.#updateForClock(entry, 'cluster')
   }
 
   remove(entry: ActorEntry): void {
-    this.#heaps.real.remove(entry.wakeups.real)
+    this.#heaps.monotonic.remove(entry.wakeups.monotonic)
     this.#heaps.cluster.remove(entry.wakeups.cluster)
   }
 

@@ -90,7 +90,7 @@ export class ActivityInspector {
     for (const { cell, paused, blockedEffects } of this.#actors.values()) {
       if (paused) continue
       if (blockedEffects !== undefined) return true
-      for (const wait of cell.waits.on('real'))
+      for (const wait of cell.waits.on('monotonic'))
         if (mayEndSoon(wait) && !cell.actor.backgroundTimers?.includes(wait.name)) return true
     }
     return false
@@ -122,8 +122,8 @@ export class ActivityInspector {
   }
 
   /**
-   * Passes the details of each actor that has any to the callback, with a function that converts the actor's real clock
-   * time to the host's.
+   * Passes the details of each actor that has any to the callback, with a function that converts the actor's monotonic
+   * clock time to the host's.
    */
   reportDetails(report: (address: string, details: ActorDetails, toHostMs: (ms: number) => number) => void): void {
     for (const { cell } of this.#actors.values()) {
@@ -133,11 +133,11 @@ export class ActivityInspector {
     }
   }
 
-  /** The wait on the real clock that ends first, and the actor that it belongs to. */
+  /** The wait on the monotonic clock that ends first, and the actor that it belongs to. */
   firstWait(): { readonly address: string; readonly wait: Wait } | undefined {
     let first: ReturnType<ActivityInspector['firstWait']>
     for (const { cell, isSuspended } of this.#actors.values()) {
-      const wait = isSuspended ? undefined : cell.waits.first('real')
+      const wait = isSuspended ? undefined : cell.waits.first('monotonic')
       if (wait !== undefined && (first === undefined || wait.atMs < first.wait.atMs))
         first = { address: cell.address, wait }
     }
@@ -157,7 +157,9 @@ export const busyActivity: Activity = { isMoving: true, waits: [], delay: undefi
  */
 function briefWaitMsOf({ kind, clock, delayMs, atMs, to }: Wait, nowMs: number): number | undefined {
   if (kind === 'ask' || kind === 'open') return isPort(to) && nowMs - (atMs - delayMs) < portWaitMsMax ? 0 : undefined
-  return delayMs <= briefWaitMsMax && (kind === 'sleep' || (kind === 'timer' && clock === 'real')) ? delayMs : undefined
+  return delayMs <= briefWaitMsMax && (kind === 'sleep' || (kind === 'timer' && clock === 'monotonic'))
+    ? delayMs
+    : undefined
 }
 
 const mayEndSoon = ({ kind, delayMs }: Wait): boolean =>

@@ -89,7 +89,7 @@ export class IncomingStreams {
     const stream = this.#streams.get(id)
     if (stream === undefined) return { kind: 'end' }
     if (!stream.buffer.empty || stream.buffer.ended !== undefined) return this.#takeBatch(id, stream.buffer)
-    run.wait = this.#waits.arm('next', 'real', timeoutMs > 0 ? timeoutMs : neverMs, run, id)
+    run.wait = this.#waits.arm('next', 'monotonic', timeoutMs > 0 ? timeoutMs : neverMs, run, id)
     stream.reader = run.wait
     return undefined
   }

@@ -1,11 +1,11 @@
-// Implements the real clock and the wall clock of a machine that has a clock fault, for that machine's actors in one
-// thread.
+// Implements the monotonic clock and the wall clock of a machine that has a clock fault, for that machine's actors in
+// one thread.
 //
 // Timers are still scheduled on the host's clocks. Machines that share a thread can therefore have different times, and
 // there is no overhead for a machine that never had a fault.
 //
-// The real clock never goes backwards. The wall clock can, as when a system clock is set, and pending timers then keep
-// their durations.
+// The monotonic clock never goes backwards. The wall clock can, as when a system clock is set, and pending timers then
+// keep their durations.
 
 import { getOwn } from '../std/index.js'
 import type { Cell } from './actor-cell.js'
@@ -102,7 +102,7 @@ export class MachineClocks {
   readonly #actors: ReadonlyMap<string, ActorEntry>
   readonly #wakeups: WakeupQueue
   /**
-   * A machine stays in this map after its fault is healed, because its real clock must keep the time that it has
+   * A machine stays in this map after its fault is healed, because its monotonic clock must keep the time that it has
    * gained.
    */
   readonly #clocks = new Map<string, MachineClock>()

@@ -32,7 +32,7 @@ export class OutgoingRequests {
   ): void {
     const { address: from, incarnation, effects } = this.#caller
     const id = ++this.lastRequestId
-    const wait = this.#waits.arm(kind, 'real', timeoutMs, run, id, to, '', window)
+    const wait = this.#waits.arm(kind, 'monotonic', timeoutMs, run, id, to, '', window)
     run.wait = wait
     this.#pending.set(id, wait)
     effects.push({ kind, from, to, life: incarnation, id, type, body, count: timeoutMs, stamp: 0 })

@@ -46,7 +46,7 @@ export class OutgoingStreams {
 
   /** Suspends the flow until there is credit. */
   suspend(run: FlowRun, sink: SinkState): void {
-    run.wait = this.#waits.arm('credit', 'real', neverMs, run)
+    run.wait = this.#waits.arm('credit', 'monotonic', neverMs, run)
     this.#creditWaits.set(sink, run.wait)
   }
 

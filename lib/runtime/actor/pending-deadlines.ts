@@ -57,7 +57,7 @@ export class Waits {
   cause = 0
   #firingTimer = '' // The name of the timer that started the current turn.
   readonly #clocks: Clocks
-  readonly #due = { real: new Heap<Wait>(isEarlier), cluster: new Heap<Wait>(isEarlier) }
+  readonly #due = { monotonic: new Heap<Wait>(isEarlier), cluster: new Heap<Wait>(isEarlier) }
   readonly #timers = new Map<string, Wait>()
   #orderLast = 0
   #rate = 1 // The speed of the machine's clocks.
@@ -88,7 +88,7 @@ export class Waits {
 
   /** Returns all waits that have a deadline, in no particular order. */
   all(): Wait[] {
-    return [...this.#due.real.members, ...this.#due.cluster.members]
+    return [...this.#due.monotonic.members, ...this.#due.cluster.members]
   }
 
   /** Like `all`, for one clock. */
@@ -120,7 +120,7 @@ export class Waits {
     name = '',
     window = 0
   ): Wait {
-    const nowMs = clock === 'real' ? this.#clocks.nowMs() : this.#clocks.clusterMs()
+    const nowMs = clock === 'monotonic' ? this.#clocks.nowMs() : this.#clocks.clusterMs()
     const atMs = nowMs + this.toHostMs(Math.max(0, delayMs))
     const order = ++this.#orderLast
     // After a timeout the caller continues the same work, and so does a flow that serves a message. A timer or a
@@ -155,7 +155,7 @@ export class Waits {
       order,
       atMs,
       delayMs: request.count,
-      clock: 'real',
+      clock: 'monotonic',
       id: 0,
       to: '',
       name: '',
@@ -166,7 +166,7 @@ export class Waits {
       cause: 0,
       heapIndex: -1
     }
-    this.#due.real.push(wait)
+    this.#due.monotonic.push(wait)
     return wait
   }
 
@@ -218,8 +218,8 @@ export class Waits {
   /** Reschedules all waits after the machine's clocks have jumped forward by `jumpMs` or changed their rate. */
   applyClockChange(rate: number, jumpMs: number): void {
     if (rate === this.#rate && jumpMs === 0) return
-    for (const clock of ['real', 'cluster'] as const) {
-      const nowMs = clock === 'real' ? this.#clocks.nowMs() : this.#clocks.clusterMs()
+    for (const clock of ['monotonic', 'cluster'] as const) {
+      const nowMs = clock === 'monotonic' ? this.#clocks.nowMs() : this.#clocks.clusterMs()
       const heap = this.#due[clock]
       for (const wait of Array.from({ length: heap.size }, () => heap.pop() as Wait)) {
         wait.atMs = nowMs + ((wait.atMs - nowMs) * this.#rate - jumpMs) / rate + roundingMs

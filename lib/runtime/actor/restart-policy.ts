@@ -21,7 +21,7 @@ export const restartPolicyDefault: RestartPolicy = {
   withinMs: 60_000
 }
 
-/** The recent deaths of one child. The times are on the real clock, oldest first. */
+/** The recent deaths of one child. The times are on the monotonic clock, oldest first. */
 export interface CrashHistory {
   readonly atMs: readonly number[]
   readonly streak: number // The number of deaths since the child last stayed up for `stableAfterMs`.

@@ -28,9 +28,9 @@ export type WorldChange =
   | ({ readonly fault: 'slow'; readonly factor: number } & LinkDirection)
   /** Affects a fraction of the envelopes, from 0 to 1. A share of 0 ends the fault. */
   | ({ readonly fault: 'lose' | 'duplicate' | 'reorder'; readonly share: number } & LinkDirection)
-  /** Sets the speed of the machine's real clock. A rate of 1 ends the fault. */
+  /** Sets the speed of the machine's monotonic clock. A rate of 1 ends the fault. */
   | { readonly fault: 'drift'; readonly machine: string; readonly rate: number }
-  /** Makes the machine's real clock jump forward. */
+  /** Makes the machine's monotonic clock jump forward. */
   | { readonly fault: 'jump'; readonly machine: string; readonly byMs: number }
   /** Sets the machine's offset from the cluster clock. An offset of 0 ends the fault. */
   | { readonly fault: 'skew'; readonly machine: string; readonly byMs: number }

@@ -1,9 +1,9 @@
 // Implements the clocks of a simulated machine. Both derive from virtual time, which actors cannot read. A machine's
-// real clock has an arbitrary origin and drifts. The cluster clock gives the time of day.
+// monotonic clock has an arbitrary origin and drifts. The cluster clock gives the time of day.
 //
 // Neither clock ever goes backwards, however it is adjusted.
 
-/** A machine's real clock or the cluster clock, defined by an origin and a rate. It can only jump forward. */
+/** A machine's monotonic clock or the cluster clock, defined by an origin and a rate. It can only jump forward. */
 export class SimClock {
   #originMs: number
   #originUs = 0

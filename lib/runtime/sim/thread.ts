@@ -200,8 +200,8 @@ export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
     }
     this.#spentUs = 0
     this.#takeInbox(dispatcher)
-    if (dispatcher.dueMs('real') <= this.nowMs() && this.#world.interceptor?.shouldFireTimers(this) !== false)
-      dispatcher.fireDueTimers('real', this.nowMs())
+    if (dispatcher.dueMs('monotonic') <= this.nowMs() && this.#world.interceptor?.shouldFireTimers(this) !== false)
+      dispatcher.fireDueTimers('monotonic', this.nowMs())
     if (dispatcher.dueMs('cluster') <= this.clusterMs()) dispatcher.fireDueTimers('cluster', this.clusterMs())
     dispatcher.drain(turnsPerBatch)
     const settled = dispatcher.settle(turnsPerBatch)
@@ -226,7 +226,7 @@ export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
   }
 
   #armWakeup(dispatcher: Dispatcher): void {
-    const real = dispatcher.dueMs('real')
+    const real = dispatcher.dueMs('monotonic')
     const cluster = dispatcher.dueMs('cluster')
     if (real === this.#armedReal && cluster === this.#armedCluster) return
     this.#armedReal = real

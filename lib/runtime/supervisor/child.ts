@@ -128,7 +128,7 @@ export class Child {
       const reply = yield* ask(address as Ref<GracefullyStoppable>, childTimeoutMs, 'sigterm')
       if (reply.ok || !this.#isShuttingDown) return
       if (reply.error.code === 'unknown message') return this.#ctx.stopActor(address, 'it was stopped')
-      yield* sleep('real', childRetryMs)
+      yield* sleep('monotonic', childRetryMs)
     }
   }
 
@@ -185,7 +185,7 @@ export class Child {
 
   /** Repeats a request until it succeeds or the child dies. Requests can fail while the child is starting or paused. */
   *#retryWhileUp(send: () => Flow<Outcome<unknown>>): Flow<void> {
-    while (this.isUp && !(yield* send()).ok) yield* sleep('real', childRetryMs)
+    while (this.isUp && !(yield* send()).ok) yield* sleep('monotonic', childRetryMs)
   }
 
   /** Sends the arguments until the child accepts them, the child dies, or newer arguments replace them. */
@@ -195,7 +195,7 @@ export class Child {
       const reply = yield* ask(address as Ref<Revisable<object>>, childTimeoutMs, 'revise', args as object)
       if (reply.ok) return
       if (reply.error.code === 'unknown message') return this.#ctx.stopActor(address, 'its arguments have changed')
-      yield* sleep('real', childRetryMs)
+      yield* sleep('monotonic', childRetryMs)
     }
   }
 }

@@ -147,6 +147,6 @@ export class SupervisedChildren {
 
   #setRestartTimer(): void {
     const startTimesMs = this.#startable().map(child => child.startAtMs)
-    if (startTimesMs.length > 0) this.#ctx.timer('restart', 'real', Math.min(...startTimesMs) - this.#ctx.nowMs)
+    if (startTimesMs.length > 0) this.#ctx.timer('restart', 'monotonic', Math.min(...startTimesMs) - this.#ctx.nowMs)
   }
 }

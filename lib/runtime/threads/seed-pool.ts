@@ -1,5 +1,6 @@
 // Runs simulations in parallel on worker threads, with one task per seed. Tasks must be pure computation. They cannot
-// host actors on real clocks, because piscina blocks an idle worker in `Atomics.wait`, which also stops its timers.
+// host actors on monotonic clocks, because piscina blocks an idle worker in `Atomics.wait`, which also stops its
+// timers.
 //
 // A task names a module by URL, which each worker imports once. The module exports `runSeed`, which takes a seed and
 // the task's parameters and returns plain data.

@@ -410,7 +410,7 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
   // out although its reply has arrived.
   #fireTimers(realMs: number): void {
     this.dispatcher.drain(turnsPerDrain)
-    this.dispatcher.fireDueTimers('real', realMs)
+    this.dispatcher.fireDueTimers('monotonic', realMs)
     this.dispatcher.fireDueTimers('cluster', this.clock.nowMs())
   }
 
@@ -433,7 +433,7 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
     if (this.#unsendable.reportTo(dispatcher)) this.#flush()
     this.#control[busySlot] = 0
     if (dispatcher.runnable || deferFlush) this.#schedule()
-    this.#wakeupTimer.set(dispatcher.dueMs('real'), dispatcher.dueMs('cluster'))
+    this.#wakeupTimer.set(dispatcher.dueMs('monotonic'), dispatcher.dueMs('cluster'))
     const isDone = !this.#isTickScheduled && this.#startupBuffer.isEmpty && !this.#network.isAwaitingRoute
     if (isDone) this.#stepStatus.publishDone(dispatcher, !this.#network.isIdle)
     // Defer the exit so that a pending call from the main thread gets its response first.

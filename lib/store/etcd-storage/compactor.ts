@@ -17,7 +17,7 @@ export function* compactionLoop(ctx: EtcdContext, connection: EtcdConnection, in
   let keyVersion = 0 // The last known version of `compactRevKey`.
   let revision = 0 // The revision one period ago.
   for (;;) {
-    yield* sleep('real', intervalMs)
+    yield* sleep('monotonic', intervalMs)
     const response = yield* connection.call<EtcdTxnResponse>(
       etcdMethods.txn,
       claimCompactionTxn(keyVersion, revision),

@@ -132,7 +132,7 @@ export class EtcdConnection {
         problem: failures.map(({ problem }) => problem).join('; '),
         ...(hasTimedOut ? { fatal: true } : {})
       })
-      yield* sleep('real', retryMs)
+      yield* sleep('monotonic', retryMs)
     }
   }
 

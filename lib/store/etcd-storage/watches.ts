@@ -200,7 +200,7 @@ export class EtcdWatches {
   *#writeProgress(openWatch: OpenWatch): Flow<void> {
     this.#isWriting = true
     const targetRevision = this.#targetRevision
-    yield* sleep('real', writeAfterMs)
+    yield* sleep('monotonic', writeAfterMs)
     const success = [{ requestPut: { key: this.#connection.prefix.progressKey } }]
     if (openWatch.sentRevision < targetRevision)
       yield* this.#connection.call(etcdMethods.txn, { success }, openTimeoutMs, false)

@@ -238,7 +238,7 @@ export class Gateway {
       const remainingMs = deadlineMs - this.ctx.nowMs
       const outcome = yield* ask(this.store, Math.max(1, remainingMs), type, ...request)
       if (outcome.ok || !canRetry(outcome.error) || remainingMs <= retryMs) return outcome
-      yield* sleep('real', retryMs)
+      yield* sleep('monotonic', retryMs)
     }
   }
 

@@ -76,7 +76,7 @@ export class WatchGroup {
       if (this.#isClosed) return
       if (error.code === 'compacted') return yield* this.#endAsCompacted()
       if (!isRetryable(error)) return this.#end(0, grpcStatusOf(error).text)
-      yield* sleep('real', retryMs)
+      yield* sleep('monotonic', retryMs)
     }
   }
 

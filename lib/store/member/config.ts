@@ -142,5 +142,5 @@ export function schedulePeriodic(ctx: MemberContext, config: MemberConfig, timer
     progress: config.watchProgressEveryMs ?? progressEveryMsDefault,
     corruption: config.corruptionCheckEveryMs ?? corruptionCheckEveryMsDefault
   }
-  ctx.timer(timer, 'real', intervalsMs[timer])
+  ctx.timer(timer, 'monotonic', intervalsMs[timer])
 }

@@ -71,12 +71,12 @@ export class ConditionWaiters {
   }
 
   *#resumeSoon(): Flow<void> {
-    yield* sleep('real', 0)
+    yield* sleep('monotonic', 0)
     this.resumeDue()
   }
 
   *#timeOut(waiter: ConditionWaiter, timeoutMs: number): Flow<void> {
-    yield* sleep('real', timeoutMs)
+    yield* sleep('monotonic', timeoutMs)
     this.#waiters.set(waiter, undefined) // A generator cannot be cancelled while it runs.
     this.resumeDue()
     if (this.#waiters.delete(waiter)) waiter.resume(false)

@@ -76,7 +76,7 @@ export class UserContext implements Context {
   readonly timer = (name: string, delayMs: number): void =>
     this.#incarnation.runtimeCtx.timer(
       this.#validateTimerName(name),
-      'real',
+      'monotonic',
       this.#validateDuration(delayMs, `set the timer ${name} to`)
     )
 
@@ -124,7 +124,7 @@ export class UserContext implements Context {
 
   validateStep(step: FlowStep & { readonly step: 'ask' | 'sleep' }): FlowStep {
     if (step.step === 'sleep')
-      return { step: 'sleep', clock: 'real', delayMs: this.#validateDuration(step.delayMs, 'slept for') }
+      return { step: 'sleep', clock: 'monotonic', delayMs: this.#validateDuration(step.delayMs, 'slept for') }
     const { to, type, timeoutMs, body } = step
     if (!(Number.isFinite(timeoutMs) && timeoutMs > 0))
       this.#throwViolation(

@@ -18,7 +18,7 @@ function* step(
 ): Flow<void> {
   hookCalls.push(`${hook} ${incoming.user?.name} ${verb} ${resource}/${name} ${responseMode}`)
   if (failingHook !== hook) return
-  while (isHeld) yield* sleep('real', 1)
+  while (isHeld) yield* sleep('monotonic', 1)
   throw errors.serviceUnavailable(`fault ${hook}`)
 }
 
@@ -77,7 +77,7 @@ t.test('policy expressions can use an asynchronous authorizer, which is called o
   const checkedVerbs: string[] = []
   function* verdict(verb: string): Flow<object> {
     checkedVerbs.push(verb)
-    yield* sleep('real', 1)
+    yield* sleep('monotonic', 1)
     return { decision: verb === 'yes' ? 'allow' : verb === 'no' ? 'deny' : 'no opinion' }
   }
   const decide = (_user: unknown, { resource, verb }: { resource: string; verb: string }) =>

@@ -122,13 +122,13 @@ export class TestHost implements DispatcherHost {
 
   #tick(): void {
     this.#ticking = false
-    this.dispatcher.fireDueTimers('real', this.nowMs())
+    this.dispatcher.fireDueTimers('monotonic', this.nowMs())
     this.dispatcher.fireDueTimers('cluster', this.clusterMs())
     this.dispatcher.drain(20_000)
     this.dispatcher.settle()
     if (this.dispatcher.runnable) return this.scheduleDrain()
     const now = this.nowMs()
-    const due = Math.min(this.dispatcher.dueMs('real'), this.dispatcher.dueMs('cluster') - this.clusterMs() + now)
+    const due = Math.min(this.dispatcher.dueMs('monotonic'), this.dispatcher.dueMs('cluster') - this.clusterMs() + now)
     clearTimeout(this.#timer)
     this.#timer = undefined
     if (due !== Number.POSITIVE_INFINITY)

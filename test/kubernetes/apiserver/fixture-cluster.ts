@@ -76,7 +76,7 @@ const caller: Actor<CallerProtocol, void, null> = {
         return
       }
       testWatch.close = () => opened.value.close()
-      if (slow) yield* sleep('real', 300)
+      if (slow) yield* sleep('monotonic', 300)
       for (;;) {
         const batch = yield* opened.value.next()
         if (batch.kind === 'items') {

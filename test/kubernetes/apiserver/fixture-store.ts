@@ -54,7 +54,7 @@ export const memberActor: Actor<StorageProtocol, MemoryStore, State> = {
         success: txn.success as Op[],
         failure: txn.failure as Op[]
       })
-      if (directive === 'hang after') yield* sleep('real', 60_000)
+      if (directive === 'hang after') yield* sleep('monotonic', 60_000)
       if (result.type === 'failed') return toRejection(result)
       if (result.type !== 'txn') throw new Error(result.type)
       const { succeeded, results } = result

@@ -164,7 +164,7 @@ t.test('Retry-After grows while many requests are rejected, and shrinks afterwar
 t.test('requests are queued and rejected according to FlowSchema and PriorityLevelConfiguration objects', async t => {
   let isHeld = true
   function* fetch({ body }: FetchRequest): Flow<object> {
-    while (isHeld) yield* sleep('real', 5)
+    while (isHeld) yield* sleep('monotonic', 5)
     const { uid } = JSON.parse(new TextDecoder().decode(body)).request
     const review = { kind: 'AdmissionReview', apiVersion: 'admission.k8s.io/v1', response: { uid, allowed: true } }
     return { status: 200, headers: {}, body: new TextEncoder().encode(JSON.stringify(review)) }

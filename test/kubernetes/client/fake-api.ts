@@ -180,7 +180,7 @@ export function fakeApiserver(history: FakeStore): Actor<FakeApiProtocol, void, 
         const response = history.intercept?.(request) ?? serve(ctx, history, request)
         if (history.revision !== before) {
           deliverEvents(state)
-          if (history.lag !== undefined) ctx.timer('pump', 'real', history.lag.ms)
+          if (history.lag !== undefined) ctx.timer('pump', 'monotonic', history.lag.ms)
           for (const other of history.apiservers) if (other !== ctx.self) ctx.tell(other, 'changed')
         }
         return response

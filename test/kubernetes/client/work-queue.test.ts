@@ -36,19 +36,19 @@ t.test('a delay keeps its length when the clock is set back', async t => {
 t.test('a delay runs on the specified clock, and the shortest delay for a key wins', async t => {
   const clocks = clocksAt()
   const queue = new WorkQueue(clocks)
-  queue.addAfter('real', 100, 'real')
-  queue.addAfter('real', 50, 'real')
-  queue.addAfter('real', 70, 'real')
+  queue.addAfter('monotonic', 100, 'monotonic')
+  queue.addAfter('monotonic', 50, 'monotonic')
+  queue.addAfter('monotonic', 70, 'monotonic')
   queue.addAfter('cluster', 60_000, 'cluster')
-  queue.addAfter('now', 0, 'real')
-  t.equal(queue.dueMs('real'), 50)
+  queue.addAfter('now', 0, 'monotonic')
+  t.equal(queue.dueMs('monotonic'), 50)
   t.equal(queue.dueMs('cluster'), 1_060_000)
   t.equal(queue.take(), 'now')
   t.equal(queue.take(), undefined)
   clocks.nowMs = 50
-  t.equal(queue.take(), 'real')
+  t.equal(queue.take(), 'monotonic')
   t.equal(queue.take(), undefined, 'the longer delays for the same key are discarded')
-  t.equal(queue.dueMs('real'), Number.POSITIVE_INFINITY)
+  t.equal(queue.dueMs('monotonic'), Number.POSITIVE_INFINITY)
   clocks.clusterMs = 1_060_000
   t.equal(queue.take(), 'cluster')
 })
@@ -61,7 +61,7 @@ t.test('the backoff doubles up to its limit, and forget() resets it', async t =>
   for (let i = 0; i < 20; i++) {
     const startMs = clocks.nowMs
     queue.addRateLimited('k')
-    clocks.nowMs = queue.dueMs('real')
+    clocks.nowMs = queue.dueMs('monotonic')
     delaysMs.push(clocks.nowMs - startMs)
     t.equal(queue.take(), 'k')
     queue.done('k')
@@ -72,7 +72,7 @@ t.test('the backoff doubles up to its limit, and forget() resets it', async t =>
   queue.forget('k')
   t.equal(queue.requeues('k'), 0)
   queue.addRateLimited('k')
-  t.equal(queue.dueMs('real') - clocks.nowMs, 5)
+  t.equal(queue.dueMs('monotonic') - clocks.nowMs, 5)
 })
 
 type Op = { op: 'add' | 'after' | 'take' | 'done' | 'pass'; key: number; ms: number }
@@ -101,7 +101,7 @@ t.test('no added key is lost, and no key is processed twice at the same time', a
         const key = `k${index}`
         if (op === 'add' || op === 'after') pending.add(key)
         if (op === 'add') queue.add(key)
-        else if (op === 'after') queue.addAfter(key, ms, 'real')
+        else if (op === 'after') queue.addAfter(key, ms, 'monotonic')
         else if (op === 'take') take()
         else if (op === 'pass') clocks.nowMs += ms
         else if (inProgress.delete(key)) queue.done(key)

@@ -101,7 +101,7 @@ function* syncPod(ctx: Ctx, state: FakeNodeState, pod: Pod): Flow<void> {
     return
   }
   if (pod.status?.podIP !== undefined) return
-  if (args.readyMs !== undefined) yield { step: 'sleep', clock: 'real', delayMs: args.readyMs }
+  if (args.readyMs !== undefined) yield { step: 'sleep', clock: 'monotonic', delayMs: args.readyMs }
   const latest = state.pods.store.get(objectKey(pod.metadata))
   if (latest === undefined || latest.status?.podIP !== undefined) return
   const ready = pod.spec.containers[0]?.image === args.broken ? 'False' : 'True'

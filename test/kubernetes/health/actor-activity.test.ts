@@ -47,8 +47,8 @@ t.test('queued keys and timers say what they wait for', async t => {
     delayedCount: 1
   }
   const timers = [
-    { name: 'c0/apiserver', kind: 'ask', clock: 'real', inMs: 20 },
-    { name: 'next', kind: 'next', clock: 'real', inMs: 30 },
+    { name: 'c0/apiserver', kind: 'ask', clock: 'monotonic', inMs: 20 },
+    { name: 'next', kind: 'next', clock: 'monotonic', inMs: 30 },
     { name: 'pods', kind: 'timer', clock: 'cluster', inMs: 40 }
   ]
   t.strictSame(describeActivity({ ...idle, queues: [queue], timers }, Number), {

@@ -57,7 +57,7 @@ export function fakeRunc(): FakeRunc {
         if (image.includes('private') && auth?.password !== 'right') return reject('failed', '401 Unauthorized')
         for (let seconds = 0; image.includes('slow') && seconds < 60; seconds++) {
           sink.push({ doneBytes: seconds * 1e6, totalBytes: sizeBytes })
-          yield* sleep('real', 1_000)
+          yield* sleep('monotonic', 1_000)
         }
         images.set(image, imageNamed(image))
         return void sink.push(imageNamed(image))

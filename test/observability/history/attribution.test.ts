@@ -9,7 +9,7 @@ t.test('flows and timers keep their own attribution', async t => {
   const seen: string[] = []
   const note = (ctx, name) => void seen.push(`${name} ${ctx.attribution.causes}`.trim())
   function* wait(ctx, name, delayMs) {
-    yield* sleep('real', delayMs)
+    yield* sleep('monotonic', delayMs)
     note(ctx, name)
   }
   function* decide(ctx) {
@@ -21,7 +21,7 @@ t.test('flows and timers keep their own attribution', async t => {
     init(ctx) {
       ctx.attribution = { causes: [1] }
       ctx.run(wait(ctx, 'slow', 20))
-      ctx.timer('tick', 'real', 30)
+      ctx.timer('tick', 'monotonic', 30)
       ctx.attribution = { causes: [2] }
       ctx.run(decide(ctx))
       note(ctx, 'starter')
@@ -31,7 +31,7 @@ t.test('flows and timers keep their own attribution', async t => {
     timers: {
       tick(ctx) {
         note(ctx, 'tick')
-        ctx.timer('tick', 'real', 1_000)
+        ctx.timer('tick', 'monotonic', 1_000)
       }
     }
   }

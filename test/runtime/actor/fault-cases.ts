@@ -12,7 +12,7 @@ const fired = (h: Harness, address: string, timer: string) =>
 /** Reads the real clock and the cluster clock of an actor. */
 export async function readClocks(h: Harness, address: string): Promise<{ nowMs: number; clusterMs: number }> {
   const before = fired(h, address, 'b').length
-  await play(h, address, { do: 'timer', name: 'b', clock: 'real', delayMs: 0 })
+  await play(h, address, { do: 'timer', name: 'b', clock: 'monotonic', delayMs: 0 })
   await h.until('the clocks are reported', () => fired(h, address, 'b').length > before)
   return fired(h, address, 'b').at(-1)?.fields as { nowMs: number; clusterMs: number }
 }
@@ -111,7 +111,7 @@ export const faultCases: readonly SemanticsCase[] = [
         'the real clock does not go back when the fault is healed'
       )
 
-      await play(h, a, { do: 'timer', name: 'a', clock: 'real', delayMs: hourMs })
+      await play(h, a, { do: 'timer', name: 'a', clock: 'monotonic', delayMs: hourMs })
       const armed = await readClocks(h, a)
       await h.setClocks({ m1: { rate: 100_000 } })
       await h.until('the one-hour timer fires', () => fired(h, a, 'a').length === 2)

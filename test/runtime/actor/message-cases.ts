@@ -206,10 +206,10 @@ export const messageCases: readonly SemanticsCase[] = [
         'the request is deferred and the items have arrived',
         () => linesOf(h, b, 'held').length === 1 && items().length === 2
       )
-      await play(h, b, { do: 'timer', name: 'a', clock: 'real', delayMs: 40 })
+      await play(h, b, { do: 'timer', name: 'a', clock: 'monotonic', delayMs: 40 })
       const throwOutcome = await h.ask(b, 'blow', [
         { do: 'cancel', name: 'a' },
-        { do: 'timer', name: 'b', clock: 'real', delayMs: 5 },
+        { do: 'timer', name: 'b', clock: 'monotonic', delayMs: 5 },
         { do: 'timer', name: 'a', clock: 'cluster', delayMs: 60_000 },
         { do: 'release', text: 'never' },
         { do: 'ask', to: a, type: 'hold', timeoutMs: 10, tag: 'never' },

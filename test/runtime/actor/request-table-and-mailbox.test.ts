@@ -108,7 +108,7 @@ t.test('a rejection is recognized even if another bundle’s copy of the class c
     on: {
       plain: () => new Other('no', 'as it is'),
       *flow() {
-        yield* sleep('real', 1)
+        yield* sleep('monotonic', 1)
         return new Other('no', 'of a flow', false)
       }
     }

@@ -204,7 +204,7 @@ const play = (ctx: Ctx, state: State, actions: readonly PuppetAction[]): void =>
 function* sleepAndLog(ctx: Ctx, delayMs: number, tag: string): Flow<string> {
   let ended = 'returned'
   try {
-    yield* sleep('real', delayMs)
+    yield* sleep('monotonic', delayMs)
     ended = 'finished'
     return tag
   } finally {
@@ -241,10 +241,10 @@ function* pushFlow(
 
 /** Opens its stream after a delay, and then blocks on a timer instead of on its consumer. */
 function* lateFlow(ctx: HandlerContext<PuppetProtocol, 'a' | 'b', Stream<number>>): Flow<void> {
-  yield* sleep('real', 1)
+  yield* sleep('monotonic', 1)
   ctx.stream().push(0)
   try {
-    yield* sleep('real', 1_000_000)
+    yield* sleep('monotonic', 1_000_000)
   } finally {
     ctx.log('feed over', { ended: 'given up' })
   }
@@ -277,7 +277,7 @@ export const puppet: PuppetActor = {
       const deferred = ctx.defer()
       ctx.run(
         (function* (): Flow<void> {
-          yield* sleep('real', delayMs)
+          yield* sleep('monotonic', delayMs)
           ctx.reply(deferred, text)
         })()
       )

@@ -11,13 +11,13 @@ export const timerAndSaveCases: readonly SemanticsCase[] = [
     async run(t, h) {
       await h.start(a)
       const nowMs = async (): Promise<number> => {
-        await play(h, a, { do: 'timer', name: 'b', clock: 'real', delayMs: 0 })
+        await play(h, a, { do: 'timer', name: 'b', clock: 'monotonic', delayMs: 0 })
         const fired = (): number => linesOf(h, a, 'fired').filter(line => line.fields.timer === 'b').length
         await h.until('the time is reported', () => fired() > 0)
         return linesOf(h, a, 'fired').at(-1)?.fields.nowMs as number
       }
       const before = await nowMs()
-      await play(h, a, { do: 'timer', name: 'a', clock: 'real', delayMs: 30 })
+      await play(h, a, { do: 'timer', name: 'a', clock: 'monotonic', delayMs: 30 })
       const fired = () => linesOf(h, a, 'fired').filter(line => line.fields.timer === 'a')
       await h.until('the timer fires', () => fired().length === 1)
       t.ok((fired()[0]?.fields.nowMs as number) >= before + 30)
@@ -41,15 +41,15 @@ export const timerAndSaveCases: readonly SemanticsCase[] = [
       await play(
         h,
         a,
-        { do: 'timer', name: 'a', clock: 'real', delayMs: 5 },
+        { do: 'timer', name: 'a', clock: 'monotonic', delayMs: 5 },
         { do: 'timer', name: 'a', clock: 'cluster', delayMs: 30 },
-        { do: 'timer', name: 'b', clock: 'real', delayMs: 5 },
+        { do: 'timer', name: 'b', clock: 'monotonic', delayMs: 5 },
         { do: 'cancel', name: 'b' }
       )
       await h.until('the timer fires', () => linesOf(h, a, 'fired').length > 0)
       await h.pass(30)
       t.hasStrict(linesOf(h, a, 'fired'), [{ fields: { timer: 'a' } }], 'only the replacement timer fires')
-      await play(h, a, { do: 'timer', name: 'a', clock: 'real', delayMs: 50 })
+      await play(h, a, { do: 'timer', name: 'a', clock: 'monotonic', delayMs: 50 })
       await h.kill({ actor: a })
       await h.start(a, 'puppet', {}, a)
       await h.until('the actor has restarted', () => linesOf(h, a, 'started').length === 2)
@@ -64,7 +64,7 @@ export const timerAndSaveCases: readonly SemanticsCase[] = [
       async run(t, h) {
         await h.start(a)
         await h.start(b)
-        await play(h, b, { do: 'timer', name: 'a', clock: 'real', delayMs: 25 })
+        await play(h, b, { do: 'timer', name: 'a', clock: 'monotonic', delayMs: 25 })
         const target = kind === 'actor' ? { actor: b } : kind === 'thread' ? { thread: b } : { machine: 'm2' }
         await h.pause(target)
         const before = linesOf(h, b, 'fired').length // The timer may already have fired if pausing was slow.

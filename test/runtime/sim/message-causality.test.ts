@@ -7,14 +7,14 @@ import { World } from '../../../lib/runtime/sim/index.js'
 
 const receiver = { name: 'hearer', init: () => undefined, on: { hear: () => undefined, wait: () => delayedReply() } }
 function* delayedReply() {
-  yield* sleep('real', 50)
+  yield* sleep('monotonic', 50)
   return 'late'
 }
 
 const receiverAddress = 'm2/hearer'
 
 function* background() {
-  yield* sleep('real', 20)
+  yield* sleep('monotonic', 20)
   yield* ask(receiverAddress, 1_000, 'hear', 'looped')
 }
 
@@ -23,11 +23,11 @@ const worker = {
   name: 'doer',
   init: () => ({ waiting: undefined }),
   on: {
-    soon: ctx => ctx.timer('soon', 'real', 20),
+    soon: ctx => ctx.timer('soon', 'monotonic', 20),
     loop: ctx => void ctx.run(background()),
     spawn: ctx => void ctx.spawn('child', child, undefined, { thread: 'm1/elsewhere' }),
     *sleep() {
-      yield* sleep('real', 2_000)
+      yield* sleep('monotonic', 2_000)
       yield* ask(receiverAddress, 1_000, 'hear', 'slept')
       return 'done'
     },

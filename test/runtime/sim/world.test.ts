@@ -45,7 +45,7 @@ function runWithFaults(seed: number): {
         const result = yield* ask(to, 500, 'add', number)
         if (result.ok) acked.push({ to, number })
         else if (result.error.definite) rejected.push({ to, number })
-        yield* sleep('real', 5)
+        yield* sleep('monotonic', 5)
       }
     })
   })
@@ -151,8 +151,8 @@ t.test('machine clocks differ and never run backwards, and timers follow them', 
   world.scaleCluster(1)
   injectChange(world, { fault: 'drift', machine: 'm1', rate: 2 })
   const startUs = world.timeline.nowUs
-  world.client.call('m1/a' as PuppetRef, 1000, 'play', [{ do: 'timer', name: 'a', clock: 'real', delayMs: 1000 }])
-  world.client.call('m2/a' as PuppetRef, 1000, 'play', [{ do: 'timer', name: 'a', clock: 'real', delayMs: 1000 }])
+  world.client.call('m1/a' as PuppetRef, 1000, 'play', [{ do: 'timer', name: 'a', clock: 'monotonic', delayMs: 1000 }])
+  world.client.call('m2/a' as PuppetRef, 1000, 'play', [{ do: 'timer', name: 'a', clock: 'monotonic', delayMs: 1000 }])
   world.run(world.nowMs + 2000)
   t.strictSame(
     fired.map(us => Math.round((us - startUs) / 100_000)),

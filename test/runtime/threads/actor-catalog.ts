@@ -100,7 +100,7 @@ const trouble: Actor<MisbehavingProtocol, void, State> = {
       }
       function* askAndBlock(): Flow<void> {
         // A batch that a timer started always sends its messages when it ends, and microtasks run directly after that.
-        yield* sleep('real', 1)
+        yield* sleep('monotonic', 1)
         ctx.run(askToLog('served', timeoutMs))
         ctx.run(askToLog('reached', 60_000))
         queueMicrotask(() => blockUntilExists(gate))
@@ -132,7 +132,7 @@ const trouble: Actor<MisbehavingProtocol, void, State> = {
       function* askForever(): Flow<void> {
         for (;;) {
           yield* ask(to as Ref<MisbehavingProtocol>, pesterTimeoutMs, 'count')
-          yield* sleep('real', 1)
+          yield* sleep('monotonic', 1)
         }
       }
       ctx.run(askForever())

@@ -168,7 +168,7 @@ export class MemberHarness {
     for (let at = 0; at < times; at++) {
       this.nowMs += tickMs
       for (const waiting of this.#delayedAppends.splice(0)) this.#handleDiskRequest(waiting)
-      while (this.cell.fireDueTimer('real', this.nowMs)) this.#performEffects()
+      while (this.cell.fireDueTimer('monotonic', this.nowMs)) this.#performEffects()
       this.settle()
     }
   }

@@ -158,7 +158,7 @@ t.test(
       }
     ]
     const call: Call = function* () {
-      return yield { step: 'sleep', clock: 'real', delayMs: 0 }
+      return yield { step: 'sleep', clock: 'monotonic', delayMs: 0 }
     }
     const flow = verifyMember('e', call, { prefix: new KeyPrefix('/registry'), clusterId: 7n, history })
     const last = outcomes.reduce((_step, outcome) => flow.next(outcome), flow.next())

@@ -80,6 +80,6 @@ export function portForwardTester(process: ProgramContext): ProgramHandlers {
 const lingerMs = 500 // Like upstream, wait before exiting so that the client receives the last bytes.
 
 function* exitAfterLinger(process: ProgramContext, code: number) {
-  yield { step: 'sleep', clock: 'real', delayMs: lingerMs } as const
+  yield { step: 'sleep', clock: 'monotonic', delayMs: lingerMs } as const
   process.exit(code)
 }

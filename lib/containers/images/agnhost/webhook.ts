@@ -47,7 +47,7 @@ function addLabel({ object }: ReviewRequest): object {
 
 function* validatePod({ object }: ReviewRequest): Flow<object> {
   const label = object?.metadata?.labels?.[testKey]
-  if (label === 'wait-forever') yield* sleep('real', foreverMs)
+  if (label === 'wait-forever') yield* sleep('monotonic', foreverMs)
   const errors = label === 'webhook-disallow' ? ['the pod contains unwanted label;'] : []
   for (const { name } of object?.spec?.containers ?? []) {
     if (name.includes('webhook-disallow')) errors.push('the pod contains unwanted container name;')
@@ -56,7 +56,7 @@ function* validatePod({ object }: ReviewRequest): Flow<object> {
 }
 
 function* allowAfterDelay(): Flow<object> {
-  yield* sleep('real', delayMs)
+  yield* sleep('monotonic', delayMs)
   return allowed
 }
 

@@ -28,7 +28,7 @@ export function serveCloudDisks(cluster: SimulatedCluster, objects: StoredObject
     cluster.world.at(cluster.world.nowMs + afterMs, () =>
       cluster.ask(function* (api) {
         for (let result = yield* request(api); !result.ok && result.error.retryable; result = yield* request(api))
-          yield* sleep('real', retryMs)
+          yield* sleep('monotonic', retryMs)
       })
     )
   objects.listen<PersistentVolumeClaim>('persistentvolumeclaims', (claim, isDeleted) => {

@@ -81,7 +81,7 @@ export class ProbeRelay {
 
   *#awaitProber(): Flow<void> {
     for (let waitedMs = 0; waitedMs < startMsMax && !this.#isReady; waitedMs += retryMs) {
-      yield* sleep('real', retryMs)
+      yield* sleep('monotonic', retryMs)
       const prepared = yield* ask(proberAddress, startMsMax, 'prepare', {})
       this.#isReady ||= prepared.ok && prepared.value
     }

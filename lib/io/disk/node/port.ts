@@ -25,7 +25,7 @@ function catchFileErrors<T>(body: () => T): T | Rejection {
 }
 
 function* replyAfter<T>(delayMs: number, reply: T): Flow<T> {
-  yield* sleep('real', delayMs)
+  yield* sleep('monotonic', delayMs)
   return reply
 }
 

@@ -89,7 +89,7 @@ export class AvailabilityController {
   /** Called when an APIService is deleted or no longer references a Service. */
   *#markLocal(name: string): Flow<void> {
     for (let tries = 1; tries <= triesMax && !(yield* this.#writeCondition({ name }, local)); tries++)
-      yield* sleep('real', retryMs)
+      yield* sleep('monotonic', retryMs)
   }
 
   *#probeLoop(remote: RemoteApiService): Flow<void> {
@@ -102,7 +102,7 @@ export class AvailabilityController {
       this.#aggregation.remotes.recordCheck(remote.name, condition === passed ? undefined : condition.reason)
       const isWritten = yield* this.#writeCondition(remote, condition)
       const isSettled = isWritten && probeError === undefined
-      yield* sleep('real', isSettled ? probeIntervalMs : waitMs)
+      yield* sleep('monotonic', isSettled ? probeIntervalMs : waitMs)
       waitMs = isSettled ? firstRetryMs : Math.min(probeIntervalMs, waitMs * 2)
     }
   }

@@ -95,13 +95,13 @@ export class AuditEventQueue {
   *waitForDelivery(): Flow<boolean> {
     const { received, lost } = this
     if (this.#delivery.mode === 'batch') return true
-    while (this.written + this.lost < received) yield* sleep('real', pollIntervalMs)
+    while (this.written + this.lost < received) yield* sleep('monotonic', pollIntervalMs)
     return this.#delivery.mode === 'blocking' || this.lost === lost
   }
 
   *#wait(ms: number): Flow<void> {
     this.#isWaiting = true
-    yield* sleep('real', ms)
+    yield* sleep('monotonic', ms)
     this.#isWaiting = false
     this.#isDue = true
     if (this.#lines.length > 0 && this.#deliveries < this.#backend.deliveriesMax) this.#ctx.run(this.#deliver())
@@ -155,7 +155,7 @@ export class AuditEventQueue {
       this.#tokens = Math.min(throttle.burst, this.#tokens + ((nowMs - this.#tokensMs) / 1000) * throttle.perSecond)
       this.#tokensMs = nowMs
       if (this.#tokens >= 1) break
-      yield* sleep('real', Math.ceil(((1 - this.#tokens) / throttle.perSecond) * 1000))
+      yield* sleep('monotonic', Math.ceil(((1 - this.#tokens) / throttle.perSecond) * 1000))
     }
     this.#tokens--
   }
@@ -169,7 +169,7 @@ export class AuditEventQueue {
   }
 
   *#logLosses(reason: string): Flow<void> {
-    yield* sleep('real', 0)
+    yield* sleep('monotonic', 0)
     this.#ctx.log('audit events lost', { count: this.#unloggedLosses, why: reason })
     this.#unloggedLosses = 0
   }

@@ -28,7 +28,7 @@ export const createWebhookBackend = (ctx: ServerContext, { server, retryMs }: Au
       const response = yield* postToConfiguredServer(ctx, server, body)
       if (typeof response !== 'string' && response.status >= 200 && response.status < 300) return undefined
       if (tries === triesMax) return typeof response === 'string' ? response : `the webhook answered ${response.status}`
-      yield* sleep('real', retryMs * backoffFactor ** (tries - 1))
+      yield* sleep('monotonic', retryMs * backoffFactor ** (tries - 1))
     }
   }
 })

@@ -23,7 +23,7 @@ export function* checkStoredServiceRanges(
   for (let tries = 0; tries < triesMax; tries++) {
     const loaded = yield* ask(context.ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
     if (loaded.ok) break
-    yield* sleep('real', retryMs)
+    yield* sleep('monotonic', retryMs)
   }
   const service = cachedEntry(context, serviceKind, 'kubernetes', 'default')?.object() as Service | undefined
   const range = cachedEntry(context, serviceCIDRKind, defaultServiceCidrName)?.object() as ServiceCIDR | undefined

@@ -77,7 +77,7 @@ export function* maintainDnsEndpoints(reader: CacheReader, send: LoopbackClient,
   let isBusy = false
   const reconcile = function* (): Flow<void> {
     for (let pauseMs = pauseMsMin; plan().length > 0; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
-      yield* sleep('real', pauseMs)
+      yield* sleep('monotonic', pauseMs)
       for (const write of plan()) yield* send(...write)
       yield* ask(ctx.self, freshTimeoutMs, 'fresh')
     }

@@ -61,14 +61,14 @@ export class DefaultObjects {
     for (let tries = 1; tries <= triesMax; tries++) {
       const path = `${authenticationInfoPath}?fieldManager=kube-apiserver&force=true`
       if ((yield* this.#send('PATCH', path, authenticationInfo(this.#context.trust))) < 500) return
-      yield* sleep('real', retryMs)
+      yield* sleep('monotonic', retryMs)
     }
   }
 
   *#createEach(all: readonly DefaultObject[]): Flow<void> {
     let remaining = all
     for (let tries = 1; remaining.length > 0 && tries <= triesMax; tries++) {
-      if (tries > 1) yield* sleep('real', retryMs)
+      if (tries > 1) yield* sleep('monotonic', retryMs)
       const failed: DefaultObject[] = []
       for (const item of remaining) if (!(yield* this.#create(item))) failed.push(item)
       remaining = failed
@@ -107,7 +107,7 @@ export class DefaultObjects {
         this.#isStale = false
         if (!(yield* this.#reconcile())) {
           this.#isStale = true
-          yield* sleep('real', retryMs)
+          yield* sleep('monotonic', retryMs)
         }
       }
     } finally {

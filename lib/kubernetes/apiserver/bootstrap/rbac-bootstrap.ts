@@ -51,7 +51,7 @@ export function* bootstrapRoles(context: BootstrapContext, send: LoopbackClient)
 function* reconcile(context: BootstrapContext, send: LoopbackClient, batch: readonly DefaultRbacObject[]): Flow<void> {
   let remaining = batch
   for (let tries = 1; remaining.length > 0 && tries <= triesMax; tries++) {
-    if (tries > 1) yield* sleep('real', retryMs)
+    if (tries > 1) yield* sleep('monotonic', retryMs)
     const fresh = yield* ask(context.ctx.self, freshTimeoutMs, 'fresh')
     if (!fresh.ok) continue
     const failed: DefaultRbacObject[] = []

@@ -18,5 +18,5 @@ export function* storeVersion({ ctx, gates, store }: Storage): Flow<void> {
   while (
     !(yield* store.txn({ compares: [], success: [put], failure: [] }, ctx.nowMs + writeTimeoutMs, true)).outcome.ok
   )
-    yield* sleep('real', retryMs)
+    yield* sleep('monotonic', retryMs)
 }

@@ -54,7 +54,7 @@ export class ServerLeases {
   /** Call this after a first `renew`. */
   *renewPeriodically(): Flow<void> {
     for (;;) {
-      yield* sleep('real', renewEveryMs)
+      yield* sleep('monotonic', renewEveryMs)
       yield* this.renew()
     }
   }

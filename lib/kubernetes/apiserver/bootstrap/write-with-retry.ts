@@ -16,6 +16,6 @@ export function* writeWithRetry(
     const status = yield* send(method, path, object)
     // The write succeeded, the object already exists, or the rejection is permanent.
     if (status < 500 && status !== 404) return
-    yield* sleep('real', retryMs)
+    yield* sleep('monotonic', retryMs)
   }
 }

@@ -70,7 +70,7 @@ export class CrdReconciler {
       if (definition === undefined) return
       const status = computeCrdStatus(this.#reader, definition)
       if (status === definition.status || (yield* this.#patchStatus(definition, { status })) < 300) return
-      yield* sleep('real', Math.min(backoffMsMax, initialBackoffMs * 4 ** attempt))
+      yield* sleep('monotonic', Math.min(backoffMsMax, initialBackoffMs * 4 ** attempt))
       yield* awaitFreshCache(this.#reader)
     }
   }
@@ -96,7 +96,7 @@ export class CrdReconciler {
       if (attempt === 2)
         yield* this.#patchStatus(definition, { status: this.#statusWithCondition(definition, deletionInProgress) })
       for (const path of collectionPaths) yield* this.#send('DELETE', path)
-      yield* sleep('real', Math.min(backoffMsMax, initialBackoffMs * 4 ** attempt))
+      yield* sleep('monotonic', Math.min(backoffMsMax, initialBackoffMs * 4 ** attempt))
       yield* awaitFreshCache(this.#reader)
     }
   }
@@ -183,6 +183,6 @@ export function* awaitCrdConditions({ ctx, definitions }: CrdReader): Flow<void>
   yield* ask(ctx.self, freshTimeoutMs, 'fresh')
   const waiting = [...definitions.all].filter(({ isNew }) => isNew)
   for (let polls = 0; polls < pollsMax && waiting.some(({ name }) => definitions.get(name)?.isNew === true); polls++) {
-    yield* sleep('real', pollIntervalMs)
+    yield* sleep('monotonic', pollIntervalMs)
   }
 }

@@ -139,7 +139,7 @@ class HeldEvents implements Sink<Uint8Array> {
    * order.
    */
   *send(watch: OpenWatch): Flow<void> {
-    while (this.#isSending) yield* sleep('real', pollIntervalMsMin)
+    while (this.#isSending) yield* sleep('monotonic', pollIntervalMsMin)
     this.#isSending = true
     while (!watch.isClosed && this.dueMs !== undefined && this.dueMs <= this.#ctx.nowMs) {
       const { bytes } = this.#chunks.shift() as { readonly bytes: Uint8Array }

@@ -64,7 +64,7 @@ export class FailingRequests {
     const key = `${status} ${priorityLevel} ${faultId}`
     const count = (this.#streaks.get(key)?.count ?? 0) + 1
     if (count === 1 && this.#streaks.size >= streaksMax) return
-    if (this.#streaks.size === 0) this.#ctx.timer('failures', 'real', publishEveryMs)
+    if (this.#streaks.size === 0) this.#ctx.timer('failures', 'monotonic', publishEveryMs)
     this.#streaks.set(key, { latest: failure, latestMs: this.#ctx.nowMs, count })
   }
 
@@ -72,7 +72,7 @@ export class FailingRequests {
   publish(): void {
     for (const [key, { latestMs }] of this.#streaks)
       if (this.#ctx.nowMs - latestMs >= quietMs) this.#streaks.delete(key)
-    if (this.#streaks.size > 0) this.#ctx.timer('failures', 'real', publishEveryMs)
+    if (this.#streaks.size > 0) this.#ctx.timer('failures', 'monotonic', publishEveryMs)
     const facts = factsOf([...this.#streaks.values()])
     const json = JSON.stringify(facts)
     if (json === this.#publishedJson) return

@@ -57,7 +57,7 @@ export function readiness({ ctx, gates, reflector, loaded }: ReadinessDependenci
   function* awaitRolesAndCodec({ path, headers }: HttpRequest): Flow<void> {
     // Only requests for RBAC resources wait until the default roles of a new cluster are written.
     for (let tries = 0; !loaded.hasRoles && tries < pollsMax && path.startsWith(rolesPath); tries++)
-      yield* sleep('real', pollIntervalMs)
+      yield* sleep('monotonic', pollIntervalMs)
     if (mentionsProtobuf(headers)) loaded.protobuf ??= yield* loadProtobuf(ctx, gates)
   }
   function* wait({ origin, incoming }: Exchange): Flow<void> {

@@ -59,7 +59,7 @@ export class FlowControlReconciler {
         yield* ask(this.#reader.ctx.self, freshTimeoutMs, 'fresh')
         if (yield* this.#reconcile()) continue
         this.#isStale = true
-        yield* sleep('real', retryMs)
+        yield* sleep('monotonic', retryMs)
       }
     } finally {
       this.#isBusy = false

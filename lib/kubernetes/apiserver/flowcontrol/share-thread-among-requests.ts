@@ -67,7 +67,7 @@ export class TimeSlices {
   *#pause(): Flow<void> {
     this.#isPausing = true
     try {
-      yield* sleep('real', 0)
+      yield* sleep('monotonic', 0)
     } finally {
       this.#isPausing = false
     }

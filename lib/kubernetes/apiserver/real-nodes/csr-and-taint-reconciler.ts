@@ -77,7 +77,7 @@ export class RealNodeReconciler {
         this.#isStale = false
         yield* this.#reviewCsrs()
         yield* this.#taintStandInNodes()
-        yield* sleep('real', syncIntervalMs)
+        yield* sleep('monotonic', syncIntervalMs)
       }
     } finally {
       this.#isBusy = false

@@ -103,6 +103,6 @@ export function* postReview<Status>(
     const isFinal = typeof response !== 'string' && response.status < 500 && response.status !== 429
     if (isFinal || tries === reviewTriesMax)
       return typeof response === 'string' ? response : `it answers ${response.status}`
-    yield* sleep('real', reviewRetryMs * backoffFactor ** (tries - 1))
+    yield* sleep('monotonic', reviewRetryMs * backoffFactor ** (tries - 1))
   }
 }

@@ -67,7 +67,7 @@ export function* sendWithRetries(clock: Clock, first: RequestHop, send: SendHop)
       return response
     const seconds = response.headers['retry-after'] ?? ''
     if (!/^[-+]?\d+$/.test(seconds)) return response
-    yield* sleep('real', Math.max(0, Math.min(Number(seconds) * 1000, deadlineMs - clock.nowMs)))
+    yield* sleep('monotonic', Math.max(0, Math.min(Number(seconds) * 1000, deadlineMs - clock.nowMs)))
     if (clock.nowMs >= deadlineMs) return formatRequestError(first, 'context deadline exceeded')
   }
 }

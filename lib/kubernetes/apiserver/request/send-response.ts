@@ -113,7 +113,7 @@ function* sendChunks(
   let buffered = first
   let isComplete = false
   while (!isComplete && byteLengthOf(buffered) <= bufferBytes) {
-    yield* sleep('real', 0)
+    yield* sleep('monotonic', 0)
     const next = chunks.next()
     buffered = buffered.concat(next.value)
     isComplete = next.done === true
@@ -126,7 +126,7 @@ function* sendChunks(
 
 function* sendChunk(stream: ResponseStream, chunk: BodyChunk): Flow<boolean> {
   if (byteLengthOf(chunk) > 0) return yield* stream.send(concatBytes(chunk))
-  yield* sleep('real', 0)
+  yield* sleep('monotonic', 0)
   return true
 }
 
@@ -145,7 +145,7 @@ export function* joinChunks(reply: HttpReply): Flow<HttpReply> {
   if (!first.done) {
     for (const chunk of iterateChunks(chunks)) {
       for (const part of chunk) parts.push(part)
-      yield* sleep('real', 0)
+      yield* sleep('monotonic', 0)
     }
   }
   return { ...whole, body: concatBytes(parts) }

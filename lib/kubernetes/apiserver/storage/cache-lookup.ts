@@ -72,5 +72,5 @@ const freshRetryMs = 1_000
 
 /** Waits for as long as it takes. A task that deletes what an old state shows could delete something newer. */
 export function* awaitFreshCache({ ctx }: Pick<CacheReader, 'ctx'>): Flow<void> {
-  while (!(yield* ask(ctx.self, freshTimeoutMs, 'fresh')).ok) yield* sleep('real', freshRetryMs)
+  while (!(yield* ask(ctx.self, freshTimeoutMs, 'fresh')).ok) yield* sleep('monotonic', freshRetryMs)
 }

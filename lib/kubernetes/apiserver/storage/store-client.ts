@@ -298,7 +298,7 @@ export class StoreClient {
     if (this.#ctx.nowMs >= deadlineMs) return false
     const rounds = Math.floor(tries / this.#stores.length)
     if (tries % this.#stores.length === 0)
-      yield* sleep('real', Math.min(retryDelayMsMax, retryDelayMs * 2 ** Math.min(rounds, 10)))
+      yield* sleep('monotonic', Math.min(retryDelayMsMax, retryDelayMs * 2 ** Math.min(rounds, 10)))
     return this.#ctx.nowMs < deadlineMs
   }
 }

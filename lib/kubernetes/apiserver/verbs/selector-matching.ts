@@ -129,7 +129,7 @@ export function* preloadSelectorValues(
   if (serializer.resource.convert !== undefined || (fields && exactField(fields, 'metadata.name')) !== undefined) return
   const lookup = findIndexLookup(selection, serializer)
   const { format } = cacher
-  for (let from = prefix; ; yield* sleep('real', 0)) {
+  for (let from = prefix; ; yield* sleep('monotonic', 0)) {
     const until = format.parsedBytes + parsedBytesPerTurnMax
     const read = (entry: CacheEntry): boolean => {
       if (lookup?.index.of === 'field') entry.field(lookup.index.name)

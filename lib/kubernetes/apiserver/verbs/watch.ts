@@ -81,7 +81,7 @@ export function* watch(
     const filtered = watches.filter?.(openWatch)
     if (filtered !== undefined) yield* filtered
     if (!openWatch.isClosed) yield* streamEvents(registry, openWatch, selection, options, deadlineMs)
-    while (openWatch.isDiverted) yield* sleep('real', divertedPollIntervalMs)
+    while (openWatch.isDiverted) yield* sleep('monotonic', divertedPollIntervalMs)
   } finally {
     openWatch.isClosed = true
     watches.all.delete(openWatch)
@@ -114,7 +114,7 @@ function* streamEvents(
     if (audience === undefined) return
     openWatch.client.onCaughtUp()
     for (let remainingMs = deadlineMs - ctx.nowMs; remainingMs > 0; remainingMs = deadlineMs - ctx.nowMs) {
-      yield* sleep('real', Math.min(remainingMs, endPollIntervalMs))
+      yield* sleep('monotonic', Math.min(remainingMs, endPollIntervalMs))
       if (audience.isClosed || openWatch.isClosed) return
     }
     if (openWatch.isDueBookmark) openWatch.tell(bookmarkEvent(serializer, registry.cache.revision))

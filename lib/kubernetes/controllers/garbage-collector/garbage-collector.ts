@@ -126,7 +126,7 @@ class GarbageCollector {
   *#discover(): Flow<ReconcileResult> {
     const discovery = yield* discover(this.#scope.client)
     this.#scope.kinds.update(discovery)
-    this.#scope.addPeriodic(this.#discoveryQueue, '', discoveryIntervalMs, 'real')
+    this.#scope.addPeriodic(this.#discoveryQueue, '', discoveryIntervalMs, 'monotonic')
     const served = new Map(
       discovery.resources.filter(isCollectable).map(resource => [groupResource(resource), resource])
     )
@@ -163,7 +163,7 @@ class GarbageCollector {
       delete: object => (object.metadata.deletionTimestamp === undefined ? undefined : endHold(object))
     })
     if (!isCrd) return
-    const scheduleDiscovery = (): void => this.#discoveryQueue.addAfter('', 100, 'real')
+    const scheduleDiscovery = (): void => this.#discoveryQueue.addAfter('', 100, 'monotonic')
     informer.addHandler({
       add: (_, initial) => (initial ? undefined : scheduleDiscovery()),
       update: scheduleDiscovery,
@@ -182,7 +182,7 @@ class GarbageCollector {
         this.#unsyncedInformers.delete(informer)
     }
     const mustWait = [...this.#unsyncedInformers.values()].some(startedMs => this.#scope.ctx.nowMs < startedMs + waitMs)
-    if (mustWait) this.#queue.addAfter(key, listPollMs, 'real')
+    if (mustWait) this.#queue.addAfter(key, listPollMs, 'monotonic')
     return mustWait
   }
 

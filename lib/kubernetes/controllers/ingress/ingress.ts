@@ -78,7 +78,7 @@ class IngressController {
     const reply = yield* ask(fabric, fabricTimeoutMs, 'route', { address, ...routes })
     if (!reply.ok) return 'retry'
     const served = ingresses.filter(ingress => isIngressServed(ingress, classes))
-    if (served.length > 0) this.#scope.addPeriodic(this.#queue, syncKey, resendIntervalMs, 'real')
+    if (served.length > 0) this.#scope.addPeriodic(this.#queue, syncKey, resendIntervalMs, 'monotonic')
     let succeeded = true
     for (const ingress of served) {
       for (const { from, to } of reply.value.moved) {

@@ -33,7 +33,7 @@ export const namespaceController: ControllerDefinition = {
 
 const finalizer = 'kubernetes'
 // The controller does not watch the remaining objects, so it polls. The delay is a quarter of the time that it has
-// already waited, on the real clock.
+// already waited, on the monotonic clock.
 const pollDelayFraction = 0.25
 const pollDelayMinMs = 20
 const pollDelayMaxMs = 8_000 // Upstream waits equally long for finalizers.
@@ -114,7 +114,7 @@ class NamespaceController {
     this.#queue.addAfter(
       name,
       Math.min(pollDelayMaxMs, Math.max(pollDelayMinMs, (nowMs - sinceMs) * pollDelayFraction)),
-      'real'
+      'monotonic'
     )
   }
 

@@ -83,7 +83,7 @@ export class TaintEvictionController {
     this.#scope.ctx.attribution = pending.why
     this.#recordEvent(pending, `Marking for deletion Pod ${key}`)
     for (let attempts = 1; !(yield* this.#evict(pending)) && attempts < attemptsMax; attempts++)
-      yield* sleep('real', retryMs)
+      yield* sleep('monotonic', retryMs)
     return 'done'
   }
 

@@ -108,7 +108,7 @@ class ResourceQuotaController {
     const { hard = {} } = quota.spec
     // A limit may name a kind whose CRD does not exist yet, so check again later.
     if (Object.keys(hard).some(limitName => getOwn(used, limitName) === undefined))
-      this.#scope.addPeriodic(this.#queue, key, discoveryIntervalMs, 'real')
+      this.#scope.addPeriodic(this.#queue, key, discoveryIntervalMs, 'monotonic')
     if (!sameAmounts(hard, quota.status?.hard) || !sameAmounts(used, quota.status?.used)) {
       const written = yield* client.updateStatus(resources.resourceQuotas, { ...quota, status: { hard, used } })
       if (!written.ok) return doneOrRetry(written)

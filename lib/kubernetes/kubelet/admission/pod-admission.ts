@@ -101,7 +101,7 @@ export class PodAdmission {
       const reservation = reservationOf(pod)
       if (found.ok || isNotFound(found))
         return this.#decide(pod, reservation, checkPodFits(pod, reservation, this.#node, this.load), runningPods)
-      yield* sleep('real', retryMs)
+      yield* sleep('monotonic', retryMs)
     }
   }
 

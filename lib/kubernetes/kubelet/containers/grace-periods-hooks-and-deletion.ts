@@ -75,11 +75,11 @@ export function* runHook(
 /** Deletes the Pod object permanently, once its final status has been written. */
 export function* removePod(host: PodHost, pod: Pod, isStatusWritten: () => boolean, isGone: () => boolean): Flow<void> {
   for (;;) {
-    while (!isStatusWritten()) yield* sleep('real', statusPollMs)
+    while (!isStatusWritten()) yield* sleep('monotonic', statusPollMs)
     const { namespace, name, uid } = pod.metadata
     const deletion = { gracePeriodSeconds: 0, ...(uid === undefined ? {} : { preconditions: { uid } }) }
     const result = yield* host.client.delete(resources.pods, { namespace, name }, deletion)
     if (isGone() || result.ok || result.error.reason === 'NotFound' || result.error.reason === 'Conflict') return
-    yield* result.error.retryable ? sleep('real', retryMs) : sleep('cluster', deniedRetryMs)
+    yield* result.error.retryable ? sleep('monotonic', retryMs) : sleep('cluster', deniedRetryMs)
   }
 }

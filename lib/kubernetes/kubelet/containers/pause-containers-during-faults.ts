@@ -55,7 +55,7 @@ export class ContainerPauses {
     while (this.#states.has(id)) {
       const isPaused = this.#shouldPause(container)
       const { ok } = yield* this.#host.runtime.setPaused(id, isPaused)
-      if (!ok) yield* sleep('real', retryMs)
+      if (!ok) yield* sleep('monotonic', retryMs)
       if (!ok || isPaused !== this.#shouldPause(container)) continue
       if (isPaused && this.#states.has(id)) this.#states.set(id, 'paused')
       else this.#states.delete(id)

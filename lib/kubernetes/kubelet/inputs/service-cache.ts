@@ -26,7 +26,7 @@ export class ServiceCache {
     }
     for (let waitedMs = 0; !this.#informer.synced; waitedMs += pollMs) {
       if (waitedMs >= syncTimeoutMs) return undefined
-      yield* sleep('real', pollMs)
+      yield* sleep('monotonic', pollMs)
     }
     return this.#informer.store.values()
   }

@@ -127,7 +127,7 @@ export class NodeAgent {
 
   *#maintainNode(): Flow<void> {
     let registration = yield* this.#register()
-    for (; registration === undefined; registration = yield* this.#register()) yield* sleep('real', retryMs)
+    for (; registration === undefined; registration = yield* this.#register()) yield* sleep('monotonic', retryMs)
     this.#options.onRegistered?.()
     this.#recordEvent('Starting', 'Starting kubelet.')
     if (registration.existing !== undefined) this.#recordRestartEvents(registration.existing)

@@ -57,7 +57,7 @@ export class KubeletPlugins {
   }
 
   *#unpublishVolumes(pod: string): Flow<void> {
-    while (!(yield* this.csiDrivers.unpublish(pod))) yield* sleep('real', retryMs)
+    while (!(yield* this.csiDrivers.unpublish(pod))) yield* sleep('monotonic', retryMs)
   }
 
   get status(): PluginStatus {

@@ -54,7 +54,7 @@ export class PluginRegistry {
 
   /** Polls the directory for sockets that appear, disappear or are replaced. */
   *watch(directory: string): Flow<void> {
-    for (; ; yield* sleep('real', pollMs)) {
+    for (; ; yield* sleep('monotonic', pollMs)) {
       const found = yield* ask(this.#local, readTimeoutMs, 'sockets', { directory })
       if (!found.ok) continue
       const files = new Map(found.value.map(({ path, file }) => [path, file]))
@@ -80,7 +80,7 @@ export class PluginRegistry {
    * of its successor.
    */
   *#withNameLock<T>(name: string, work: Flow<T>): Flow<T> {
-    while (this.#busyNames.has(name)) yield* sleep('real', lockPollMs)
+    while (this.#busyNames.has(name)) yield* sleep('monotonic', lockPollMs)
     this.#busyNames.add(name)
     try {
       return yield* work

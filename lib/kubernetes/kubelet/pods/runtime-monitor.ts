@@ -60,7 +60,7 @@ export class RuntimeMonitor {
     const ids = containers.flatMap(name => this.#findServingRun(pod, name) ?? [])
     const isUnnoticed = (name: string): boolean => ids.includes(this.#findServingRun(pod, name) ?? '')
     const deadlineMs = this.#ctx.nowMs + killWaitMsMax
-    while (containers.some(isUnnoticed) && this.#ctx.nowMs < deadlineMs) yield* sleep('real', killPollMs)
+    while (containers.some(isUnnoticed) && this.#ctx.nowMs < deadlineMs) yield* sleep('monotonic', killPollMs)
   }
 
   /** Returns the ID of the container's run if it is long-running and ready, and nobody expects it to exit. */

@@ -185,7 +185,7 @@ export class PodSandbox {
         'FailedKillPod',
         `error killing pod: ${stopped.error.detail}`
       )
-      yield* sleep('real', stopRetryMs)
+      yield* sleep('monotonic', stopRetryMs)
     }
     this.#isCreated = false
     this.#report = undefined
@@ -230,7 +230,7 @@ export class PodSandbox {
   *#unprepareDevices(): Flow<void> {
     const { draDrivers } = this.#host
     while (draDrivers !== undefined && !(yield* draDrivers.unprepare(this.#owner.uid)))
-      yield* sleep('real', deviceRetryMs)
+      yield* sleep('monotonic', deviceRetryMs)
     this.#holdsDevices = false
   }
 
@@ -263,7 +263,7 @@ export class PodSandbox {
     const { draDrivers } = this.#host
     if (draDrivers === undefined || podClaimsOf(this.pod).length === 0) return
     this.#holdsDevices = true
-    while ((yield* draDrivers.prepare(this.pod, true)) !== undefined) yield* sleep('real', driverPollMs)
+    while ((yield* draDrivers.prepare(this.pod, true)) !== undefined) yield* sleep('monotonic', driverPollMs)
   }
 
   /** Releases the volumes, devices and address of a terminated pod. The status continues to show the address. */

@@ -37,7 +37,7 @@ export function* runProbe(host: PodHost, target: HandlerTarget, kind: ProbeKind,
   const isUnresponsive = (): boolean =>
     probe.tcpSocket === undefined && host.faults.pauses(target.pod, target.container)
   if (hasSimulatedProbes(host, target.container)) {
-    if (isUnresponsive()) yield* sleep('real', timeoutMs)
+    if (isUnresponsive()) yield* sleep('monotonic', timeoutMs)
     if (isUnresponsive())
       return { result: 'failure', output: `timed out after ${formatGoDuration(timeoutMs)}: ${injectedFaultNotice}` }
     const response = host.runtime.runsMocks ? yield* callMock(host, target, probe, timeoutMs, 'probe') : undefined

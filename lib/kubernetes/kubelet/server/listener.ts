@@ -31,6 +31,6 @@ export function* listenAsKubelet(
       if (listening.ok) return
       ctx.tell(ctx.port(socketsPort), 'moved', { from: requested, to: null })
     }
-    yield* sleep('real', retryMs)
+    yield* sleep('monotonic', retryMs)
   }
 }

@@ -76,7 +76,7 @@ export class StaticPods {
   *#syncLoop(): Flow<void> {
     const { ctx, client } = this.#host
     const { manifests: directory, node } = this.#options
-    for (; ; yield* sleep('real', pollMs)) {
+    for (; ; yield* sleep('monotonic', pollMs)) {
       if (directory !== undefined) {
         const read = yield* ask(ctx.port(textFilesPort), readTimeoutMs, 'read', { directory })
         if (read.ok)

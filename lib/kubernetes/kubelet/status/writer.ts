@@ -67,7 +67,7 @@ export class StatusWriter {
   }
 
   *#resumeLater(): Flow<void> {
-    yield* sleep('real', holdMs)
+    yield* sleep('monotonic', holdMs)
     this.#holdFlow = undefined
     this.requestWrite()
   }
@@ -122,7 +122,7 @@ export class StatusWriter {
         continue // A later status may be valid again, for example once a rerun init container has completed.
       }
       this.#isStale = true
-      yield* sleep('real', retryMs)
+      yield* sleep('monotonic', retryMs)
     }
   }
 

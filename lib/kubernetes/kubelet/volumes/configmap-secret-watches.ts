@@ -115,7 +115,7 @@ export class ObjectWatches {
   #stop<T extends ApiObject>({ informer }: WatchEntry<T>): void {
     this.#ctx.run(
       (function* () {
-        yield* sleep('real', 0)
+        yield* sleep('monotonic', 0)
         informer.stop()
       })()
     )

@@ -59,7 +59,7 @@ export class CsiVolumes {
   /** Periodically republishes and expands volumes. A failed operation is retried in a later round. */
   *#maintain(claims: ReadonlyMap<string, ClaimedVolume>): Flow<void> {
     for (let elapsedMs = pollMs; ; elapsedMs += pollMs) {
-      yield* sleep('real', pollMs)
+      yield* sleep('monotonic', pollMs)
       for (const [volume, persistent] of this.#volumes(claims)) {
         const published = this.#published.get(volume.name)
         if (published?.step !== 'done') continue
@@ -97,6 +97,6 @@ export class CsiVolumes {
     this.#maintenance?.cancel()
     const { csiDrivers } = this.#host
     while (csiDrivers !== undefined && !(yield* csiDrivers.unpublish(this.#owner.pod.metadata.uid ?? '')))
-      yield* sleep('real', retryMs)
+      yield* sleep('monotonic', retryMs)
   }
 }

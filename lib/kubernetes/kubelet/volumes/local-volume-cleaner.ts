@@ -41,7 +41,7 @@ export class LocalVolumeCleaner {
       const found = yield* client.get(resources.persistentVolumes, { name: watched.volume.metadata.name ?? '' })
       if (isNotFound(found)) break
       if (found.ok) watched.volume = found.value
-      yield* sleep('real', delayMs)
+      yield* sleep('monotonic', delayMs)
     }
     this.#watched.delete(name)
     if (watched.volume.spec.persistentVolumeReclaimPolicy === 'Delete') runtime.removeVolume(name)

@@ -27,7 +27,7 @@ export function* awaitAttachments({ client, facts }: PodHost, owner: { readonly 
     const { csi } = volume.value.spec
     const driver = csi && (yield* client.get(resources.csiDrivers, { name: csi.driver ?? '' }))
     // Without a CSIDriver object, nothing in a simulated cluster would attach the volume.
-    for (; driver?.ok === true && requiresAttach(driver.value); yield* sleep('real', pollMs)) {
+    for (; driver?.ok === true && requiresAttach(driver.value); yield* sleep('monotonic', pollMs)) {
       if (owner.pod.metadata.deletionTimestamp !== undefined) return false
       const attachment = yield* client.get(resources.volumeAttachments, {
         name: attachmentName(volume.value, facts.name)

@@ -110,7 +110,7 @@ export class PodCertificate {
         this.projection = error === undefined ? notIssued : `${notIssued}: ${error}`
       if (error === undefined) continue
       ctx.log('no certificate request', { pod: objectKey(this.#options.pod.metadata), message: error })
-      yield* sleep('real', backOff.nextMs())
+      yield* sleep('monotonic', backOff.nextMs())
     }
   }
 

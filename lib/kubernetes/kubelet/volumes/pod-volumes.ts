@@ -212,7 +212,7 @@ export class PodVolumes {
    */
   *#resumeLater(): Flow<void> {
     const backOff = new BackOff(resumeRetryMs, this.#host.ctx.random)
-    do yield* sleep('real', backOff.nextMs())
+    do yield* sleep('monotonic', backOff.nextMs())
     while (!(yield* this.mount()))
     this.#refreshAll()
   }
@@ -274,7 +274,7 @@ export class PodVolumes {
   /** Periodically expands local volumes. A plain directory needs no resize, because it can use its whole disk. */
   *#expandLoop(): Flow<void> {
     for (;;) {
-      yield* sleep('real', expansionPollMs)
+      yield* sleep('monotonic', expansionPollMs)
       for (const local of this.#expandableVolumes()) {
         const { mountedAt } = this.#claims.get(claimNameOf(local.pod, local.volume) ?? '') ?? {}
         const { group: _, ...files } =
@@ -311,7 +311,7 @@ export class PodVolumes {
     const sources = new CertificateSources(this.#host, this.#owner.pod, () => this.#sourceChanged())
     this.#certificates = sources
     for (let waitMs = watchPollMs; waitMs < watchTimeoutMs && sources.isWaiting; waitMs *= 2)
-      yield* sleep('real', waitMs)
+      yield* sleep('monotonic', waitMs)
   }
 
   *#fetchClaim(name: string): Flow<void> {
@@ -333,7 +333,7 @@ export class PodVolumes {
   *#awaitSharedWatch(kind: ProjectedKind, name: string): Flow<void> {
     this.#watchOne(kind, name)
     for (let waitedMs = 0; waitedMs < watchTimeoutMs && !this.#objects.has(`${kind}/${name}`); waitedMs += watchPollMs)
-      yield* sleep('real', watchPollMs)
+      yield* sleep('monotonic', watchPollMs)
   }
 
   /** Fetches the tokens that are missing or due for renewal. */

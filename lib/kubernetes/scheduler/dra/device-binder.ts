@@ -98,7 +98,7 @@ function* awaitDevicesReady(
   pod: string,
   timeoutMs: number
 ): Flow<string | undefined> {
-  for (const untilMs = ctx.clusterMs + timeoutMs; ; yield* sleep('real', pollIntervalMs)) {
+  for (const untilMs = ctx.clusterMs + timeoutMs; ; yield* sleep('monotonic', pollIntervalMs)) {
     if (cluster.placement(pod) === undefined) return 'pod got deleted in the meantime'
     const states = keys.map(key => {
       const claim = cluster.devices.claims.get(key)

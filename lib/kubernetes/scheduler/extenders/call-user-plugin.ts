@@ -89,7 +89,7 @@ export class UserPluginExtender implements Extender {
     // too.
     for (let remainingMs = readyTimeoutMs; !this.#isReady && remainingMs > 0; remainingMs -= retryIntervalMs) {
       this.#isReady = (yield* ask(this.#host, remainingMs, 'ready')).ok
-      if (!this.#isReady) yield* sleep('real', retryIntervalMs)
+      if (!this.#isReady) yield* sleep('monotonic', retryIntervalMs)
     }
     const request = {
       pod,

@@ -97,7 +97,7 @@ export class PodBinder {
       if (result.ok) return result.value.metadata.uid === pod.uid && result.value.spec.nodeName === nodeName
       if (isNotFound(result)) return false
       ctx.log('binding not verified', { pod: pod.key, message: result.error.message })
-      yield* sleep('real', verifyRetryMs)
+      yield* sleep('monotonic', verifyRetryMs)
     }
   }
 }

@@ -117,7 +117,7 @@ export class SchedulingLoop {
 
   #setTimer(nowMs: number): void {
     const { queue } = this.#core
-    if (queue.hasNext(nowMs)) return this.#ctx.timer('again', 'real', 0)
+    if (queue.hasNext(nowMs)) return this.#ctx.timer('again', 'monotonic', 0)
     const dueMs = queue.dueMs()
     if (dueMs === this.#dueMs) return
     this.#dueMs = dueMs

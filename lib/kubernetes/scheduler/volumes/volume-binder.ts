@@ -68,7 +68,7 @@ function* waitUntilBound(
       if (!isFullyBound(current)) unboundCount++
     }
     if (unboundCount === 0) return undefined
-    yield* sleep('real', pollIntervalMs)
+    yield* sleep('monotonic', pollIntervalMs)
   }
   return 'binding volumes: context deadline exceeded'
 }

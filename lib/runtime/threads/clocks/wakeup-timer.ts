@@ -1,5 +1,5 @@
-// Each thread uses a single timer for all its actors, which is set to the earliest deadline on the real clock or the
-// cluster clock.
+// Each thread uses a single timer for all its actors, which is set to the earliest deadline on the monotonic clock or
+// the cluster clock.
 
 import type { ClusterClock } from './cluster-clock.js'
 

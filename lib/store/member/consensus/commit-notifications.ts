@@ -44,7 +44,7 @@ export class CommitNotifications {
     const dueMs = Math.min(ctx.nowMs + this.#delayMs, held.get(message.to)?.dueMs ?? Number.POSITIVE_INFINITY)
     held.set(message.to, { message, dueMs })
     if (dueMs >= this.#timerMs) return true
-    ctx.timer('commitNotifications', 'real', this.#delayMs)
+    ctx.timer('commitNotifications', 'monotonic', this.#delayMs)
     this.#timerMs = dueMs
     return true
   }
@@ -74,7 +74,7 @@ export class CommitNotifications {
       }
     }
     this.#timerMs = ctx.nowMs + nextDelayMs
-    if (this.#held.size > 0) ctx.timer('commitNotifications', 'real', nextDelayMs)
+    if (this.#held.size > 0) ctx.timer('commitNotifications', 'monotonic', nextDelayMs)
     return due
   }
 

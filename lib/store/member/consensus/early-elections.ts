@@ -96,7 +96,7 @@ export class Elections {
   #scheduleCampaign(ctx: MemberContext): void {
     const delayMs = ctx.random() * campaignJitterMsMax
     this.#earlyCampaignMs = ctx.nowMs + delayMs
-    ctx.timer('earlyCampaign', 'real', delayMs)
+    ctx.timer('earlyCampaign', 'monotonic', delayMs)
   }
 
   /**
@@ -133,7 +133,7 @@ export class Elections {
       while (raft.leader === null && ctx.nowMs < untilMs) {
         const reply = yield* ask(peer as MemberRef, firstElectionMs, 'currentTerm')
         if (reply.ok) break
-        yield* sleep('real', firstElectionRetryMs)
+        yield* sleep('monotonic', firstElectionRetryMs)
       }
       if (config.members.length <= 3) break // This member and one peer are a majority.
     }

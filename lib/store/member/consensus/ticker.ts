@@ -72,6 +72,6 @@ export class Ticker {
     const isSet = wakeMs > this.#wakeMs - slackMs && wakeMs < this.#wakeMs + postponedTicksMin * this.#tickMs
     if (isSet) return
     this.#wakeMs = wakeMs
-    ctx.timer('wake', 'real', Math.max(0, wakeMs - nowMs))
+    ctx.timer('wake', 'monotonic', Math.max(0, wakeMs - nowMs))
   }
 }

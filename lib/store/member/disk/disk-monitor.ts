@@ -46,7 +46,7 @@ export class DiskMonitor {
     ticker.catchUp(ctx.nowMs)
     inbox.retryHeld()
     if (reserve.isDiskFull && raft.isLeader) yield* this.#transferLeadership(ctx)
-    if (!hasDiskReplied || reserve.isDiskFull) yield* sleep('real', refillRetryMs)
+    if (!hasDiskReplied || reserve.isDiskFull) yield* sleep('monotonic', refillRetryMs)
     this.#isRefilling = false
   }
 

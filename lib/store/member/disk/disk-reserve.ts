@@ -108,7 +108,7 @@ export class DiskReserve {
     for (;;) {
       yield* this.refill(ctx)
       if (this.#availableBytes >= this.#emergencyBytes) return
-      yield* sleep('real', refillRetryMs)
+      yield* sleep('monotonic', refillRetryMs)
     }
   }
 }

@@ -109,7 +109,7 @@ export class Watches {
         this.#hub.resume(watch.id)
       }
     }
-    if (this.#throttled.size > 0) ctx.timer('resumeWatches', 'real', nextMs - ctx.nowMs)
+    if (this.#throttled.size > 0) ctx.timer('resumeWatches', 'monotonic', nextMs - ctx.nowMs)
   }
 
   handleSinkEvent(sink: Sink<unknown>, event: 'credit' | 'closed'): void {
@@ -144,7 +144,7 @@ export class Watches {
   }
 
   #throttle(ctx: MemberContext, watch: Watch): void {
-    if (this.#throttled.size === 0) ctx.timer('resumeWatches', 'real', watch.throttleMs)
+    if (this.#throttled.size === 0) ctx.timer('resumeWatches', 'monotonic', watch.throttleMs)
     this.#throttled.set(watch, ctx.nowMs + watch.throttleMs)
     this.#hub.pause(watch.id)
   }

@@ -68,7 +68,7 @@ function* hashInChunks(mvcc: Mvcc, revision: number): Flow<StoreHash> {
   for (let count = 1; ; count++) {
     const chunk = chunks.next()
     if (chunk.done === true) return chunk.value
-    if (count % chunksPerTurn === 0) yield* sleep('real', 0)
+    if (count % chunksPerTurn === 0) yield* sleep('monotonic', 0)
   }
 }
 

@@ -46,7 +46,7 @@ export function* rejoin(
   const others = [...new Set([...config.members, ...(config.knownMembers ?? [])])].filter(member => member !== ctx.self)
   if (others.length === 0) {
     for (let waitedMs = 0; contacts.size === 0 && waitedMs < contactTimeoutMs; waitedMs += retryMs)
-      yield* sleep('real', retryMs)
+      yield* sleep('monotonic', retryMs)
     if (contacts.size === 0) return `${loss}, and there is no other member to rejoin from: restore a backup`
   }
   const reserve = new DiskReserve(config.roomBytes)
@@ -90,7 +90,7 @@ function* downloadWhenWritten(
   for (let attempt = 1; ; attempt++) {
     const received = yield* downloadSnapshot(ctx, leader, index, clusterId)
     if (!('failure' in received) || !received.isMissing || attempt >= downloadAttemptsMax) return received
-    yield* sleep('real', retryMs)
+    yield* sleep('monotonic', retryMs)
   }
 }
 
@@ -121,12 +121,12 @@ function* fetchFromLeader(
         if (!('failure' in received)) return { ...received, leader, leaderTerm: reply.value.leaderTerm }
         ctx.log('state not received', { from: peer, ...received })
         if (received.failure === 'damaged') ctx.tell(peer, 'snapshotDamaged', { index: received.index })
-        if (received.failure === 'not written') yield* sleep('real', fullDiskRetryMs)
+        if (received.failure === 'not written') yield* sleep('monotonic', fullDiskRetryMs)
       } else if (reply.error.code === 'member not found') return removedReason
       else lastError = `${peer}: ${reply.error.detail}`
     }
     if (round % logEveryRounds === 1)
       ctx.log('waits to rejoin', { rounds: round, last: lastError, needs: 'a majority of the voters beside this one' })
-    yield* sleep('real', retryMs)
+    yield* sleep('monotonic', retryMs)
   }
 }

@@ -82,6 +82,6 @@ function* fetchChunk(from: MemberRef, index: number, offset: number): Flow<Snaps
     const isMissing = code === 'no snapshot'
     if (isMissing || attempt >= chunkAttemptsMax)
       return { failure: 'unreachable', index, detail: `${code}: ${detail}`, isMissing }
-    yield* sleep('real', chunkRetryMs)
+    yield* sleep('monotonic', chunkRetryMs)
   }
 }

@@ -77,7 +77,7 @@ export function* writeInChunks(
   if (openFailure !== undefined) return openFailure
   let chunkCount = 0
   for (const chunk of toChunks(pieces)) {
-    if (chunkCount++ > 0) yield* sleep('real', 0)
+    if (chunkCount++ > 0) yield* sleep('monotonic', 0)
     const failure = yield* file.append(chunk)
     if (failure !== undefined) return failure
   }

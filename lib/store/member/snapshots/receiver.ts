@@ -90,6 +90,6 @@ export class SnapshotReceiver {
 function* reportFailure(ctx: MemberContext, leader: MemberRef, download: DownloadFailure): Flow<void> {
   ctx.log('snapshot not received', { from: leader, ...download })
   if (download.failure === 'damaged') ctx.tell(leader, 'snapshotDamaged', { index: download.index })
-  if (download.failure === 'not written') yield* sleep('real', writeRetryMs)
+  if (download.failure === 'not written') yield* sleep('monotonic', writeRetryMs)
   ctx.tell(leader, 'snapshotFailed')
 }

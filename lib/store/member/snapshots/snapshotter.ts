@@ -103,7 +103,7 @@ export class Snapshotter {
    */
   *bringUpToDate(ctx: MemberContext): Flow<void> {
     const { appliedIndex } = this.#deps.stateMachine
-    while (this.#isWriting) yield* sleep('real', pollMs)
+    while (this.#isWriting) yield* sleep('monotonic', pollMs)
     if (this.#latestIndex < appliedIndex) yield* this.#take(ctx)
   }
 
@@ -132,7 +132,7 @@ export class Snapshotter {
     )
     if (failure !== undefined) {
       ctx.log('snapshot not written', { ...failure })
-      yield* sleep('real', writeRetryMs) // The disk may be full, so an immediate retry would fail too.
+      yield* sleep('monotonic', writeRetryMs) // The disk may be full, so an immediate retry would fail too.
     }
     this.#isWriting = false
     if (failure !== undefined) return

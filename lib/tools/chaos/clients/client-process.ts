@@ -168,7 +168,7 @@ export class ClientProcess {
 
   #after(delayMs: number, action: () => void): FlowHandle {
     function* wait(): Flow<void> {
-      yield* sleep('real', delayMs)
+      yield* sleep('monotonic', delayMs)
       action()
     }
     return this.#ctx.run(wait())

@@ -107,7 +107,7 @@ export class ClusterRecorder {
     this.#ctx.tell(this.#ctx.port(tracePort), 'watch', { isWatched })
     if (!isWatched) return
     this.#needsWatchList = true
-    this.#ctx.timer('look', 'real', 0)
+    this.#ctx.timer('look', 'monotonic', 0)
   }
 
   /** Handles the polling timer. */
@@ -125,7 +125,7 @@ export class ClusterRecorder {
     if (this.#needsWatchList)
       for (const apiserver of this.#apiservers) this.#ctx.run(this.#recordOpenWatches(apiserver))
     this.#needsWatchList = false
-    this.#ctx.timer('look', 'real', this.#isWatched ? pollIntervalMs : unwatchedPollIntervalMs)
+    this.#ctx.timer('look', 'monotonic', this.#isWatched ? pollIntervalMs : unwatchedPollIntervalMs)
   }
 
   *#recordOpenWatches(to: Ref<ServerProtocol>): Flow<void> {

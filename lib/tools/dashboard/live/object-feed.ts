@@ -95,7 +95,7 @@ export class ObjectFeed {
 
   /** Polls the store's revision to detect whether the feed lags. */
   *pollRevision(): Flow<void> {
-    for (; ; yield* sleep('real', revisionPollMs)) {
+    for (; ; yield* sleep('monotonic', revisionPollMs)) {
       if (this.#revision < this.#lastPoll.revision) continue
       const current = yield* this.#store.revision(this.#listener.nowMs + openTimeoutMs)
       if (current.ok) this.#lastPoll = { revision: current.value.revision, atUs: this.#listener.nowUs() }
@@ -123,8 +123,8 @@ export class ObjectFeed {
 
   *follow(): Flow<void> {
     for (;;) {
-      while (!(yield* this.#load())) yield* sleep('real', reopenDelayMs)
-      while (yield* this.#watch()) yield* sleep('real', reopenDelayMs)
+      while (!(yield* this.#load())) yield* sleep('monotonic', reopenDelayMs)
+      while (yield* this.#watch()) yield* sleep('monotonic', reopenDelayMs)
     }
   }
 
@@ -168,7 +168,7 @@ export class ObjectFeed {
     const startUs = this.#listener.nowUs()
     const handleEventPage = (page: readonly StoreKeyValue[]): void => this.#reportUnchanged(page, startUs)
     while ((yield* this.#store.readPages(eventKeys, this.#revision, loadDeadlineMs, handleEventPage)) !== 'done')
-      yield* sleep('real', idleMs)
+      yield* sleep('monotonic', idleMs)
     this.#reportedKeys = undefined
     for (let revisionsBack = revisionsMax; revisionsBack > 0; revisionsBack >>= 1) {
       const from = Math.max(1, startRevision - revisionsBack)

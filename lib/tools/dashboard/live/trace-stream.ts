@@ -76,7 +76,7 @@ export class TraceStream {
     const { history, clock } = this.#recorder
     const request = this.#request
     const endMs = 'forMs' in request ? this.#ctx.nowMs + request.forMs + settleMs : Number.POSITIVE_INFINITY
-    while (!this.#recorder.hasPolled) yield* sleep('real', pollIntervalMs)
+    while (!this.#recorder.hasPolled) yield* sleep('monotonic', pollIntervalMs)
     const header = {
       what: 'trace',
       version: traceVersion,
@@ -110,7 +110,7 @@ export class TraceStream {
     for (
       const startedMs = this.#ctx.nowMs;
       this.#ctx.nowMs - startedMs < limitsMs[this.#recorder.waitingFor];
-      yield* sleep('real', pollIntervalMs)
+      yield* sleep('monotonic', pollIntervalMs)
     )
       if ('after' in this.#request && !(yield* this.#write(markLine(this.#request.after)))) return false
     return true
@@ -144,7 +144,7 @@ export class TraceStream {
       else if (this.#ctx.nowMs > sentMs + heartbeatMs) {
         if (!(yield* this.#write(this.#formatMark(next)))) return false
         sentMs = this.#ctx.nowMs
-      } else yield* sleep('real', pollIntervalMs)
+      } else yield* sleep('monotonic', pollIntervalMs)
     }
   }
 

@@ -39,7 +39,7 @@ export function* ask<Messages, Type extends keyof Messages & string>(
 
 /** Waits for the given time on this machine's clock: `yield* sleep(100)`. */
 export function* sleep(delayMs: number): Flow {
-  yield { step: 'sleep', clock: 'real', delayMs }
+  yield { step: 'sleep', clock: 'monotonic', delayMs }
 }
 
 /**

@@ -25,12 +25,12 @@ t.test('an asynchronous plugin sees the request, and its mutations are stored', 
     name: 'Waiting',
     handles: [{ operations: ['CREATE', 'UPDATE', 'DELETE'], group: '', resources: ['configmaps'] }],
     *admit(_context, { operation, call, object, old, dryRun, options }) {
-      yield* sleep('real', 5)
+      yield* sleep('monotonic', 5)
       calls.push([operation, call.user.name, object?.data, old?.data, dryRun, options?.gracePeriodSeconds])
       if (object !== undefined) object.data = { ...object.data, by: 'plugin' }
     },
     *validate(_context, { operation, old }) {
-      yield* sleep('real', 5)
+      yield* sleep('monotonic', 5)
       if (operation === 'DELETE' && old.data.keep === 'yes')
         throw errors.forbidden({ group: '', resource: 'configmaps' }, 'a', 'it is kept')
     }

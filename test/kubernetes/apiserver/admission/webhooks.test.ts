@@ -49,7 +49,7 @@ function* fetch({ path, body, timeoutMs }: FetchRequest): Flow<FetchResponse | R
   if (name === 'gone') return reject('ECONNREFUSED', '')
   const result = webhooks[name]?.(review)
   if (result === undefined) {
-    yield* sleep('real', timeoutMs)
+    yield* sleep('monotonic', timeoutMs)
     return reject('ETIMEDOUT', '')
   }
   const { apiVersion } = review

@@ -38,11 +38,11 @@ function startSecond(cluster: TestCluster, isHeld: boolean) {
   const { store } = cluster.servers[1].components.storage
   const readPages = store.readPages.bind(store)
   store.readPages = function* (...args) {
-    while (second.isHeld) yield* sleep('real', 5)
+    while (second.isHeld) yield* sleep('monotonic', 5)
     return yield* readPages(...args)
   }
   store.decryptBatches = function* (batches) {
-    while (second.isHeld) yield* sleep('real', 5)
+    while (second.isHeld) yield* sleep('monotonic', 5)
     return batches
   }
   return second

@@ -77,7 +77,7 @@ function* applyServiceAccount(context: PluginContext, call: ResourceCall, pod: P
 function* findAccount(context: PluginContext, namespace: string, name: string): Flow<CacheEntry | undefined> {
   let entry = yield* findEntry(context, serviceAccountKind, name, namespace)
   for (let waitedMs = 0; entry === undefined && name === defaultName && waitedMs < defaultWaitMs; waitedMs += retryMs) {
-    yield* sleep('real', retryMs)
+    yield* sleep('monotonic', retryMs)
     entry = cachedEntry(context, serviceAccountKind, name, namespace)
   }
   return entry

@@ -132,7 +132,7 @@ export class WebhookRejections {
     while (this.#rejections.size > 0) {
       const firstMs = Math.min(...[...this.#rejections.values()].map(({ forgetAtMs }) => forgetAtMs))
       // A rejection that is recorded meanwhile may be due sooner than these.
-      yield* sleep('real', Math.min(forgetClientAfterMs, Math.max(1, firstMs - this.#reader.ctx.nowMs)))
+      yield* sleep('monotonic', Math.min(forgetClientAfterMs, Math.max(1, firstMs - this.#reader.ctx.nowMs)))
       this.#forget(({ forgetAtMs }) => forgetAtMs <= this.#reader.ctx.nowMs)
     }
     this.#isExpiring = false

@@ -45,7 +45,7 @@ export class OidcIssuer {
   *hasSigned(parts: TokenParts): Flow<boolean> {
     if (!this.#settings.algorithms.includes(parts.algorithm)) return false
     if (yield* this.#isSigned(parts)) return true
-    while (this.#isRefreshing) yield* sleep('real', waitMs)
+    while (this.#isRefreshing) yield* sleep('monotonic', waitMs)
     if (this.#ctx.nowMs - this.#lastRefreshMs >= refreshIntervalMsMin) yield* this.#refreshKeys()
     return yield* this.#isSigned(parts)
   }

@@ -310,7 +310,7 @@ export class EncryptionTransformer {
     let decryption = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'unseal', { cipher, secret, pieces })
     // Retry every error except `invalid`, because an overloaded crypto thread does not mean that the key is wrong.
     while (!decryption.ok && decryption.error.code !== 'invalid') {
-      yield* sleep('real', retryMs)
+      yield* sleep('monotonic', retryMs)
       decryption = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'unseal', { cipher, secret, pieces })
     }
     for (const [index, { kv }] of encryptedValues.entries()) {

@@ -96,13 +96,13 @@ export class KmsPlugin {
         onRecovered()
       }
       previousProblem = problem
-      yield* sleep('real', problem === undefined ? healthyPollIntervalMs : unhealthyPollIntervalMs)
+      yield* sleep('monotonic', problem === undefined ? healthyPollIntervalMs : unhealthyPollIntervalMs)
     }
   }
 
   /** Returns an error message, or undefined if the plugin is healthy. A recent result is reused. */
   *checkHealth(): Flow<string | undefined> {
-    while (this.#isChecking) yield* sleep('real', waitMs)
+    while (this.#isChecking) yield* sleep('monotonic', waitMs)
     if (this.#ctx.nowMs - this.#lastCheckMs < (this.#healthError === undefined ? healthyCacheMs : unhealthyCacheMs))
       return this.#healthError
     this.#isChecking = true

@@ -164,7 +164,7 @@ export class CacheReflector {
     while (this.#store.restored === undefined) {
       const { revision } = this.#cache
       this.#cache.ages.observe(revision, this.#callbacks.nowMs)
-      yield* sleep('real', silenceMs)
+      yield* sleep('monotonic', silenceMs)
       if (!this.ready || this.#cache.staleSinceMs !== undefined || !(yield* this.#isStoreLost(revision))) continue
       this.#callbacks.log('the store does not respond: all watches end')
       this.#cache.staleSinceMs = this.#callbacks.nowMs
@@ -193,7 +193,7 @@ export class CacheReflector {
 
   *#listAndWatch(): Flow<void> {
     for (;;) {
-      while (this.#store.restored === undefined && !(yield* this.#load())) yield* sleep('real', reopenDelayMs)
+      while (this.#store.restored === undefined && !(yield* this.#load())) yield* sleep('monotonic', reopenDelayMs)
       yield* this.#watch()
       if (this.#store.restored !== undefined) return
       this.#callbacks.log(
@@ -254,7 +254,7 @@ export class CacheReflector {
         if (opened.error.code === 'compacted') return
         this.#handleRestore(opened.error)
         this.#store.failOver(store, opened.error.code)
-        yield* sleep('real', reopenDelayMs)
+        yield* sleep('monotonic', reopenDelayMs)
         continue
       }
       const source = opened.value
@@ -281,7 +281,7 @@ export class CacheReflector {
           if (batch.kind === 'failed' && batch.error.code === 'compacted') return
           this.#store.failOver(store, batch.kind === 'failed' ? batch.error.code : batch.kind)
           // Avoid a busy loop, because etcd may repeatedly open a watch and cancel it immediately.
-          if (this.#store.hasSingleEndpoint) yield* sleep('real', reopenDelayMs)
+          if (this.#store.hasSingleEndpoint) yield* sleep('monotonic', reopenDelayMs)
           break
         }
       }

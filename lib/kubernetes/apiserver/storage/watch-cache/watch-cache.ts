@@ -234,9 +234,9 @@ export type CachedObject = CacheEntry | StoredObject
 export class WatchCache {
   /** This is 0 until the cache has been loaded. */
   revision = 0
-  /** When the store was given up as unresponsive, on the real clock. Loading the cache again clears this. */
+  /** When the store was given up as unresponsive, on the monotonic clock. Loading the cache again clears this. */
   staleSinceMs: number | undefined
-  /** When the cache reached its revisions, on the real clock. */
+  /** When the cache reached its revisions, on the monotonic clock. */
   readonly ages = new RevisionAges()
   /** The keys under `/registry/ranges/`, which represent allocated IP addresses and ports. */
   readonly allocatedKeys = new Set<string>()

@@ -61,7 +61,7 @@ export function* watchKabukiApi(call: KabukiApiCall, channel: WatchChannel): Flo
         )
     }
     while ((lines.length === 0 || (yield* channel.send(concatBytes(lines)))) && ctx.nowMs < deadlineMs) {
-      yield* sleep('real', pollIntervalMs)
+      yield* sleep('monotonic', pollIntervalMs)
       const { revision, changes = [] } = yield* askMainThread(context, { verb: 'watch', plural, since })
       since = revision
       lines = changes.flatMap(eventsOf)

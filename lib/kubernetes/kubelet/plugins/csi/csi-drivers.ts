@@ -218,7 +218,7 @@ export class CsiDrivers implements PluginHandler {
 
   /** Allows only one operation per volume at a time, which CSI drivers may rely on. */
   *#withVolumeLock<T>(handle: string, flow: Flow<T>): Flow<T> {
-    while (this.#busy.has(handle)) yield* sleep('real', lockPollMs)
+    while (this.#busy.has(handle)) yield* sleep('monotonic', lockPollMs)
     this.#busy.add(handle)
     try {
       return yield* flow

@@ -32,7 +32,7 @@ export class VolumeLimits {
       const found = yield* this.#client.get(resources.csiDrivers, { name })
       const seconds = found.ok ? found.value.spec.nodeAllocatableUpdatePeriodSeconds : undefined
       const remainingMs = lastMs + (seconds ?? Number.POSITIVE_INFINITY) * 1000 - this.#ctx.nowMs
-      yield* sleep('real', Math.max(0, Math.min(remainingMs, pollMs)))
+      yield* sleep('monotonic', Math.max(0, Math.min(remainingMs, pollMs)))
       if (remainingMs > pollMs) continue
       yield* refresh()
       lastMs = this.#ctx.nowMs

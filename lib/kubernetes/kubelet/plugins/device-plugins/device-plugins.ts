@@ -160,7 +160,7 @@ export class DevicePlugins implements PluginHandler {
     this.#plugins.delete(resource)
     this.#setDevices(resource, new Map([...(this.#pool.devices.get(resource)?.keys() ?? [])].map(id => [id, false])))
     const forget = function* (this: DevicePlugins): Flow<void> {
-      yield* sleep('real', reconnectGraceMs)
+      yield* sleep('monotonic', reconnectGraceMs)
       if (!this.#plugins.has(resource)) this.#setDevices(resource, new Map())
     }
     this.#expiryFlows.get(resource)?.cancel()
@@ -200,7 +200,7 @@ export class DevicePlugins implements PluginHandler {
 
   /** Allocates the pod's devices. Returns upstream's error message if that fails. */
   *allocate(pod: Pod): Flow<string | undefined> {
-    while (this.#isBusy) yield* sleep('real', lockPollMs)
+    while (this.#isBusy) yield* sleep('monotonic', lockPollMs)
     this.#isBusy = true
     try {
       const { initContainers = [], containers } = pod.spec

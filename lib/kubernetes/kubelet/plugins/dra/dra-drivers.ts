@@ -76,7 +76,7 @@ export class DraDrivers implements PluginHandler {
     this.#endpoints.delete(name)
     this.health.forget(name)
     const wipe = function* (): Flow<void> {
-      yield* sleep('real', wipeDelayMs)
+      yield* sleep('monotonic', wipeDelayMs)
       yield* client.deleteCollection(resources.resourceSlices, {
         fieldSelector: `spec.driver=${name},spec.nodeName=${node}`
       })

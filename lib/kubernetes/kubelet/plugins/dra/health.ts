@@ -63,7 +63,7 @@ export class DriverHealth {
 
   *#watch(socket: string, method: string, reports: Reports): Flow<void> {
     const { ctx, local } = this.#options
-    for (; ; yield* sleep('real', retryMs)) {
+    for (; ; yield* sleep('monotonic', retryMs)) {
       const opened = yield* open(local, retryMs, 'follow', { socket, method, message: new Uint8Array() })
       if (!opened.ok) continue
       const expiry = ctx.run(this.#expire(reports))
@@ -105,7 +105,7 @@ export class DriverHealth {
   }
 
   *#expire(reports: Reports): Flow<void> {
-    for (; ; yield* sleep('real', expiryPollMs)) this.#dropExpired(reports, this.#options.ctx.nowMs)
+    for (; ; yield* sleep('monotonic', expiryPollMs)) this.#dropExpired(reports, this.#options.ctx.nowMs)
   }
 
   #dropExpired(reports: Reports, nowMs: number): void {

@@ -138,7 +138,7 @@ export class AuthScript {
 
   *#repeat(thinkMs: number, step: () => Flow<unknown>): Flow<void> {
     while (!this.#control.stopping) {
-      yield* sleep('real', -Math.log(1 - this.#random()) * thinkMs)
+      yield* sleep('monotonic', -Math.log(1 - this.#random()) * thinkMs)
       if (--this.#control.operationsLeft < 0) return
       this.#session.maybeSwitchMember()
       if (this.#session.needsLogin && this.#random() < 0.9) yield* this.#session.logIn()
@@ -166,12 +166,12 @@ export class AuthScript {
       }
       case 'user':
         yield* session.changeAndResolve({ type: 'deleteUser', name: user })
-        yield* sleep('real', this.#random() * recreateDelayMsMax)
+        yield* sleep('monotonic', this.#random() * recreateDelayMsMax)
         yield* this.#sendWithNewPassword('addUser', user)
         return yield* session.changeAndResolve({ type: 'grantRole', user, role })
       case 'roles':
         yield* session.changeAndResolve({ type: 'deleteRole', name: role })
-        yield* sleep('real', this.#random() * recreateDelayMsMax)
+        yield* sleep('monotonic', this.#random() * recreateDelayMsMax)
         yield* session.changeAndResolve({ type: 'addRole', name: role })
         yield* session.changeAndResolve({
           type: 'grantPermission',
@@ -181,7 +181,7 @@ export class AuthScript {
         return yield* session.changeAndResolve({ type: 'grantRole', user, role })
       case 'switch':
         yield* session.changeAndResolve({ type: 'disable' })
-        yield* sleep('real', this.#random() * authDisabledMsMax)
+        yield* sleep('monotonic', this.#random() * authDisabledMsMax)
         return yield* session.changeAndResolve({ type: 'enable' })
       default:
         return yield* session.query(this.#randomQuery(user, role))

@@ -180,7 +180,7 @@ export class AuthSession {
     const { code, definite } = outcome.error
     if (code === 'invalid auth token') this.#token = undefined
     if (!definite || code === 'no leader' || this.#random() < 0.1) this.#member = this.#randomMember()
-    yield* sleep('real', pauseMs)
+    yield* sleep('monotonic', pauseMs)
     return outcome
   }
 

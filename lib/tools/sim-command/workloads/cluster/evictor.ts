@@ -14,7 +14,7 @@ export function* runEvictor(
   control: RunControl
 ): Flow<void> {
   while (!control.stopping) {
-    yield* sleep('real', -Math.log(1 - random()) * meanIntervalMs)
+    yield* sleep('monotonic', -Math.log(1 - random()) * meanIntervalMs)
     const pods = yield* client.list(resources.pods, { namespace, resourceVersion: '0' })
     if (!pods.ok || pods.value.items.length === 0 || control.stopping) continue
     const pod = pods.value.items[integerBelow(random, pods.value.items.length)]

@@ -65,7 +65,7 @@ export class ClusterHistory {
     for (;;) {
       yield* this.#watchOnce()
       this.#storeIndex++
-      yield* sleep('real', pauseMs)
+      yield* sleep('monotonic', pauseMs)
     }
   }
 

@@ -31,11 +31,11 @@ export function* runUnlistableCrdClient(
     const isUnconvertible = random() < unconvertibleShare
     const definition = definitionOf(resource, isUnconvertible)
     yield* client.create(policyResources.definitions, definition)
-    yield* sleep('real', crdLifetimeMs.min + random() * (crdLifetimeMs.max - crdLifetimeMs.min))
+    yield* sleep('monotonic', crdLifetimeMs.min + random() * (crdLifetimeMs.max - crdLifetimeMs.min))
     if (isUnconvertible)
       yield* client.create(resource, { metadata: { namespace, name: 'spark', finalizers: [`${group}/held`] } })
     else yield* client.delete(policyResources.definitions, definition.metadata)
-    yield* sleep('real', random() * pauseMsMax)
+    yield* sleep('monotonic', random() * pauseMsMax)
   }
   const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'nobody', uid: 'of-nobody' }]
   for (;;) {
@@ -43,7 +43,7 @@ export function* runUnlistableCrdClient(
       metadata: { namespace, name: 'garbage', ownerReferences }
     })
     if (created.ok || isAlreadyExists(created)) return
-    yield* sleep('real', retryMs)
+    yield* sleep('monotonic', retryMs)
   }
 }
 

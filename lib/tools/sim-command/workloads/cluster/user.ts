@@ -17,7 +17,7 @@ export function* runClusterUser(
   control: RunControl
 ): Flow<void> {
   while (!control.stopping) {
-    yield* sleep('real', -Math.log(1 - random()) * thinkMs)
+    yield* sleep('monotonic', -Math.log(1 - random()) * thinkMs)
     // Check again, because the run may have started to stop during the sleep. A write at the very end would not reach
     // the watchers.
     if (control.stopping || --control.operationsLeft < 0) return
@@ -27,6 +27,6 @@ export function* runClusterUser(
       timeoutMs,
       ...(contentType === undefined ? {} : { contentType })
     })
-    if (!script.handleResponse(call, result)) yield* sleep('real', backoffMs)
+    if (!script.handleResponse(call, result)) yield* sleep('monotonic', backoffMs)
   }
 }

@@ -13,7 +13,7 @@ export function* runClusterWatcher(script: WatchScript, client: ApiClient): Flow
     const { kind, path } = script.next()
     if (kind === 'list') script.handleList(yield* client.call('GET', path))
     else script.handleWatchEnd(yield* watch(script, client, path))
-    yield* sleep('real', pauseMs)
+    yield* sleep('monotonic', pauseMs)
   }
 }
 

@@ -99,7 +99,7 @@ export class LeaseClient {
   *run(): Flow<void> {
     let held: HeldLease | undefined
     while (!this.#control.stopping) {
-      yield* sleep('real', -Math.log(1 - this.#random()) * this.#load.thinkMs)
+      yield* sleep('monotonic', -Math.log(1 - this.#random()) * this.#load.thinkMs)
       if (--this.#control.operationsLeft < 0) return
       if (this.#random() > 0.9) this.#member = this.#randomMember()
       if (held === undefined || held.stepsLeft <= 0) held = yield* this.#grant()
@@ -110,7 +110,7 @@ export class LeaseClient {
 
   *runAsObserver(): Flow<void> {
     while (!this.#control.stopping) {
-      yield* sleep('real', -Math.log(1 - this.#random()) * this.#load.thinkMs)
+      yield* sleep('monotonic', -Math.log(1 - this.#random()) * this.#load.thinkMs)
       const id = this.#leaseRecorder.ids.at(-1 - Math.floor(this.#random() ** 2 * recentLeasesMax))
       if (id === undefined) continue
       if (--this.#control.operationsLeft < 0) return
@@ -167,7 +167,7 @@ export class LeaseClient {
     const leftMs = (expiresAtUs - this.#leaseRecorder.nowUs) / 1000
     const ms =
       this.#random() < 0.5 ? leftMs * (0.5 + this.#random() / 2) : leftMs + (this.#random() - 0.3) * expiryWindowMs
-    if (ms > 0) yield* sleep('real', ms)
+    if (ms > 0) yield* sleep('monotonic', ms)
   }
 
   /** Queries or renews a recent lease, which may belong to another client. */
@@ -248,7 +248,7 @@ export class LeaseClient {
     if (outcome.ok || outcome.error.definite) mutable.returnedUs = this.#leaseRecorder.nowUs
     if (!outcome.ok) {
       this.#member = this.#randomMember()
-      yield* sleep('real', pauseMs)
+      yield* sleep('monotonic', pauseMs)
     }
     return outcome
   }

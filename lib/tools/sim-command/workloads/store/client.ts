@@ -95,7 +95,7 @@ export class StoreClient {
   *run(): Flow<void> {
     const { thinkMs } = this.#config
     while (!this.#control.stopping) {
-      yield* sleep('real', -Math.log(1 - this.#random()) * thinkMs)
+      yield* sleep('monotonic', -Math.log(1 - this.#random()) * thinkMs)
       if (--this.#control.operationsLeft < 0) return
       if (this.#random() > sameMemberShare) this.#member = this.#randomMember()
       const outcome = yield* this.#perform(this.#pickOperation())
@@ -104,7 +104,7 @@ export class StoreClient {
         continue
       }
       this.#member = this.#randomMember()
-      yield* sleep('real', backoffMs)
+      yield* sleep('monotonic', backoffMs)
     }
   }
 
@@ -166,7 +166,7 @@ export class StoreClient {
       alarm
     })
     if (!raised.ok && raised.error.definite) return raised
-    yield* sleep('real', this.#random() * alarmMsMax)
+    yield* sleep('monotonic', this.#random() * alarmMsMax)
     return yield* ask(this.#randomMember(), timeoutMs, 'alarms', { action: 'deactivate' })
   }
 

@@ -88,7 +88,7 @@ export class MembershipChanger {
   *run(): Flow<void> {
     const { random, everyMs, replacing } = this.#options
     while (!this.isStopping) {
-      yield* sleep('real', -Math.log(1 - random()) * everyMs)
+      yield* sleep('monotonic', -Math.log(1 - random()) * everyMs)
       if (random() < 0.3) this.#target = pick(random, this.members)
       const replaces = replacing.share > 0 && replacing.random() < replacing.share
       const done = replaces ? yield* this.#replace() : yield* this.#perform(this.#pickAction())
@@ -103,7 +103,7 @@ export class MembershipChanger {
       const reply = yield* ask(this.#target as Member, timeoutMs, 'alarms', { action: 'deactivate', member: 'nobody' })
       if (reply.ok) return
       this.#target = pick(this.#options.replacing.random, this.members)
-      yield* sleep('real', retryMs)
+      yield* sleep('monotonic', retryMs)
     }
   }
 
@@ -118,10 +118,10 @@ export class MembershipChanger {
       if (reply.ok && reply.value.step === 'replaced') return true
       isIndeterminate ||= reply.ok ? reply.value.step === 'joint' : !reply.error.definite
       if (!reply.ok) this.#target = pick(random, this.members)
-      yield* sleep('real', retryMs)
+      yield* sleep('monotonic', retryMs)
     }
     // Wait, because an indeterminate replacement may still change the voters.
-    if (isIndeterminate) yield* sleep('real', 2 * timeoutMs)
+    if (isIndeterminate) yield* sleep('monotonic', 2 * timeoutMs)
     return false
   }
 
@@ -182,7 +182,7 @@ export class MembershipChanger {
         const candidates = this.voters.length > votersMin ? this.members : this.learners
         const reply = yield* ask(to, timeoutMs, 'removeMember', { address: pick(random, candidates) })
         // An indeterminate removal may still take effect, so wait before removing another member.
-        if (!reply.ok && !reply.error.definite) yield* sleep('real', 2 * timeoutMs)
+        if (!reply.ok && !reply.error.definite) yield* sleep('monotonic', 2 * timeoutMs)
         return reply.ok
       }
       case 'move': {

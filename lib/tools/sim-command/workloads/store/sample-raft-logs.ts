@@ -28,7 +28,7 @@ export class RaftLogSampler {
   *#poll(member: Ref<StoreMemberProtocol>): Flow<void> {
     let commit = 0
     for (;;) {
-      yield* sleep('real', intervalMs)
+      yield* sleep('monotonic', intervalMs)
       const reply = yield* ask(member, timeoutMs, 'log', { index: Math.max(1, commit - overlapEntries) })
       if (!reply.ok) continue
       this.samples.push({ member, atUs: this.#world.timeline.nowUs, ...reply.value })

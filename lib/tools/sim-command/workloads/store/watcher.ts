@@ -82,7 +82,7 @@ export class StoreWatcher {
   *run(): Flow<void> {
     for (;;) {
       yield* this.#watchOnce()
-      yield* sleep('real', pauseMs)
+      yield* sleep('monotonic', pauseMs)
     }
   }
 
@@ -110,7 +110,7 @@ export class StoreWatcher {
         }
         if (slowMs > 0 && this.#random() < slowShare) {
           this.paused++
-          yield* sleep('real', slowMs)
+          yield* sleep('monotonic', slowMs)
         }
       } else if (batch.kind !== 'idle') {
         record.ended = batch.kind === 'failed' ? batch.error : 'closed'
