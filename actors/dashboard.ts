@@ -64,6 +64,7 @@ const address = '127.0.0.1'
 
 export const dashboard: Actor<DashboardProtocol, DashboardArgs, DashboardState, 'look'> = {
   name: 'dashboard',
+  keepsRealTime: true,
   guarded: true,
   ports: [httpPort, resourcesPort, tracePort, controlPort],
   init(ctx, args) {

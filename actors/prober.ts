@@ -84,6 +84,7 @@ const clientAddressOn = ({ podPrefixes }: ProberArgs, node: string): string =>
 
 export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
   name: 'prober',
+  keepsRealTime: true,
   ports: [socketsPort, clientSocketsPort],
   init(ctx, args) {
     const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kabuki-probe', skipsBackOff: true })

@@ -36,6 +36,8 @@ interface StoreState {
   member: Member | undefined
   /** Whether recovery found the log or the snapshot damaged, so that the member had to rejoin. */
   hasLostData: boolean
+  /** An advance does not bring a compaction forward, because clients outside the cluster read the history. */
+  compactAtRealMs: number
 }
 
 export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTimer> = {
@@ -45,7 +47,13 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
   backgroundTimers: ['wake', 'commitNotifications'] satisfies MemberTimer[],
 
   init(ctx, config) {
-    const state: StoreState = { config, peers: new PeerMonitor(), member: undefined, hasLostData: false }
+    const state: StoreState = {
+      config,
+      peers: new PeerMonitor(),
+      member: undefined,
+      hasLostData: false,
+      compactAtRealMs: 0
+    }
     ctx.show({ role: 'recovering', term: 0, leader: '' })
     ctx.run(start(ctx, state))
     return state
@@ -81,7 +89,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
       peers.monitorIfRestarted(ctx, ctx.from)
       if (member === undefined) return peers.addContact(ctx.from)
       if (member.removal.isRemoved(ctx.from)) return member.removal.notify(ctx, ctx.from)
-      member.ticker.catchUp(ctx.nowMs)
+      member.ticker.catchUp(ctx)
       for (const message of messages) {
         member.elections.history.observeMessage(ctx, message)
         if (message.type === 'snapshot') ctx.run(member.snapshotReceiver.receive(ctx, message))
@@ -142,7 +150,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
     const { member } = state
     if (member === undefined) return
     member.compactor.compactExcess(ctx.clusterMs)
-    member.ticker.catchUp(ctx.nowMs)
+    member.ticker.catchUp(ctx)
     member.raftLoop.run(ctx)
 
     // The loop may have applied entries, or ended this member's leadership.
@@ -162,7 +170,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
     member.diskMonitor.refillIfDue(ctx)
     member.snapshotter.takeIfDue(ctx)
     member.placement.reconcile(ctx)
-    member.ticker.scheduleWake(ctx, member.removal.nextReminderMs(ctx) ?? member.lessor.nextDueMs)
+    member.ticker.scheduleWake(ctx, member.removal.nextReminderMs(ctx) ?? member.lessor.nextDueMs + ctx.skippedMs)
     if (!member.removal.isRemoved(ctx.self)) return
     ctx.log('removed', { index: member.stateMachine.appliedIndex })
     leave(ctx, state)
@@ -171,20 +179,23 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
   timers: {
     wake(ctx, { member }) {
       if (member === undefined) return
-      if (member.reserve.isExhausted) member.ticker.skip(ctx.nowMs)
-      else member.ticker.tick(ctx.nowMs)
+      if (member.reserve.isExhausted) member.ticker.skip(ctx)
+      else member.ticker.tick(ctx)
       member.removal.pingIfLeaderless(ctx)
       member.removal.remindNext(ctx)
       member.lessor.expireAndCheckpoint(ctx)
       member.placement.retry(ctx)
     },
     continueBatch: () => undefined, // The runtime calls `settled` after this turn.
+    heartbeatOverdue: () => undefined, // This timer only shortens the steps of an advance.
     earlyCampaign: (ctx, { member }) => member?.elections.campaignIfLeaderless(ctx),
     commitNotifications: (ctx, { member }) => member?.outbox.sendDueNotifications(ctx),
     resumeWatches: (ctx, { member }) => member?.watches.resumeThrottled(ctx),
-    compact(ctx, { config, member }) {
-      schedulePeriodic(ctx, config, 'compact')
-      member?.compactor.compactOld()
+    compact(ctx, state) {
+      const earlyMs = state.compactAtRealMs - ctx.realMs
+      if (ctx.skippedMs > 0 && earlyMs > 0) return ctx.timer('compact', 'monotonic', earlyMs)
+      scheduleCompaction(ctx, state)
+      state.member?.compactor.compactOld()
     },
     corruption(ctx, { config, member }) {
       schedulePeriodic(ctx, config, 'corruption')
@@ -223,14 +234,19 @@ function* start(ctx: MemberContext, state: StoreState): Flow<void> {
     ctx.log('removed', { toldBy: 'its past, or the others' })
     return leave(ctx, state)
   }
-  const member = createMember(config, recovered, peers, ctx.nowMs)
+  const member = createMember(config, recovered, peers, ctx)
   const { raft, stateMachine, elections } = member
   yield* elections.releaseLeaseOnClusterStart(ctx)
   state.member = member
   peers.monitorAll(ctx, raft.membership)
-  for (const timer of ['compact', 'progress', 'corruption'] as const) schedulePeriodic(ctx, config, timer)
+  scheduleCompaction(ctx, state)
+  for (const timer of ['progress', 'corruption'] as const) schedulePeriodic(ctx, config, timer)
   ctx.log('recovered', { term: raft.term, index: stateMachine.appliedIndex, revision: stateMachine.mvcc.revision })
   yield* elections.campaignAtStart(ctx)
+}
+
+function scheduleCompaction(ctx: MemberContext, state: StoreState): void {
+  state.compactAtRealMs = ctx.realMs + schedulePeriodic(ctx, state.config, 'compact')
 }
 
 function* shutDown(ctx: MemberContext, member: Member | undefined): Flow<void> {

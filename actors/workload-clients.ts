@@ -27,6 +27,7 @@ interface ClientsState {
 
 export const workloadClients: Actor<WorkloadClientsProtocol, Record<never, never>, ClientsState> = {
   name: 'workload-clients',
+  keepsRealTime: true,
   init(ctx) {
     // A process of an earlier incarnation may still print.
     let id = Math.floor(ctx.random() * 2 ** 40)

@@ -89,7 +89,7 @@ const clockCommand = program.command('clock').description('advance the cluster�
 clockCommand
   .command('advance')
   .argument('<duration>', 'such as 5m or 13d; above 1h the clock moves in larger steps', durationParser(advanceMsMax))
-  .description('advance the cluster’s clock, running every timer that comes due')
+  .description('advance the cluster’s clock, which is the same as waiting')
   .addOption(dataDirOption())
   .addOption(outputOption())
   .action(async (advanceMs, options) => (await import('./commands/clock.js')).advanceClock(advanceMs, options))

@@ -1,20 +1,19 @@
 // `kabuki clock` advances the cluster's time or changes its speed.
 
-import { advanceClockInSteps, type ClockParams } from '../../lib/hosts/threads/index.js'
-import { formatDuration } from '../../lib/runtime/std/index.js'
+import { warningLine } from '../../lib/faults/index.js'
+import { advanceClockInSteps, type ClockParams, type ClockResponse } from '../../lib/hosts/threads/index.js'
+import { fineStepMs } from '../../lib/runtime/actor/index.js'
+import { formatDuration, wrapText } from '../../lib/runtime/std/index.js'
 import { Interruption } from '../interrupt-signals.js'
 import { Progress } from '../progress.js'
 import { type CommandOptions, callCluster, printResult } from './control-client.js'
 
-interface ClockResponse {
-  readonly clusterTime: string
-  readonly timeScale: number
-}
-
 const timeoutMs = 120_000
+const lineWidth = 80
 
 export async function scaleClock({ scale }: { readonly scale: number }, options: CommandOptions): Promise<void> {
-  printClock(await callCluster<ClockResponse>(options, 'clock', { scale }), options)
+  const { clusterTime, timeScale } = await callCluster<ClockResponse>(options, 'clock', { scale })
+  printResult(options, { clusterTime, timeScale }, formatClock({ clusterTime, timeScale }))
 }
 
 /** Ctrl-C stops the clock advance at the time it has reached. */
@@ -27,12 +26,10 @@ export async function advanceClock(advanceMs: number, options: CommandOptions): 
     return !signal.aborted
   })
   progress.end()
-  printClock(response, options)
+  const steps = `time passed in steps of ${formatDuration(response.stepMs)}, so a shorter timer fired once in each`
+  const notes = [...(response.stepMs > fineStepMs ? [steps] : []), ...response.warnings.map(warningLine)]
+  printResult(options, response, [formatClock(response), ...notes.map(note => wrapText(note, lineWidth))].join('\n'))
 }
 
-const printClock = (response: ClockResponse, options: CommandOptions): void =>
-  printResult(
-    options,
-    response,
-    `cluster time is ${response.clusterTime}${response.timeScale === 1 ? '' : `, at ${response.timeScale} times real time`}`
-  )
+const formatClock = ({ clusterTime, timeScale }: ClockResponse): string =>
+  `cluster time is ${clusterTime}${timeScale === 1 ? '' : `, at ${timeScale} times real time`}`

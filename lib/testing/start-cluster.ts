@@ -237,11 +237,12 @@ export class RunningCluster {
   }
 
   /**
-   * Moves the cluster's clock forward, running every timer that comes due on the way, also in programs that follow the
-   * clock.
+   * Lets time pass quickly, also for the programs that follow the clock. It emits a process warning if the components'
+   * timeouts could not follow.
    */
   async advance(advanceMs: number): Promise<void> {
-    await advanceClockInSteps(params => this.#call('clock', params, advanceTimeoutMs), advanceMs)
+    const { warnings } = await advanceClockInSteps(params => this.#call('clock', params, advanceTimeoutMs), advanceMs)
+    for (const warning of warnings) process.emitWarning(warning, 'KabukiWarning')
   }
 
   /** Stops the cluster and waits until it is cleaned up. It is safe to call this more than once. */

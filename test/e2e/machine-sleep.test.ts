@@ -28,7 +28,7 @@ t.test('after a sleep, the clock catches up, keeps a deliberate offset, and evic
   const running = await client.until(pod, ({ status }) =>
     status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True')
   )
-  await cluster.runtime.advanceClock(hourMs, hourMs)
+  await cluster.runtime.advanceClock(hourMs, { stepMs: hourMs })
 
   behindMs -= 8 * hourMs
   await until('the clock to catch up', async () => hoursAhead() === 1)

@@ -1,7 +1,7 @@
 // The fault host for actors on threads. It handles components, links, clocks and disks, and knows nothing about
 // Kubernetes.
 
-import { networkFaultsOf, setDiskConditions } from '../../runtime/threads/index.js'
+import { networkFaultsOf, type Scheduler, setDiskConditions } from '../../runtime/threads/index.js'
 import type { FaultEntry } from '../../runtime/trace/index.js'
 import {
   type ActionReport,
@@ -24,10 +24,18 @@ export type ConditionAppliers = {
   readonly [Field in keyof FaultConditions]?: (value: FaultConditions[Field], before: FaultConditions[Field]) => unknown
 }
 
+/** Its timers keep real time, and do not keep the process alive. */
+const backgroundScheduler: Pick<Scheduler, 'after'> = {
+  after(delayMs, callback) {
+    const timer = setTimeout(callback, delayMs).unref()
+    return () => clearTimeout(timer)
+  }
+}
+
 export class ThreadsHost implements FaultHost {
   readonly components: ComponentFaults
   readonly #runtime: ThreadsHostOptions['runtime']
-  readonly #timers = new Set<NodeJS.Timeout>()
+  readonly #timers = new Set<() => void>()
   #applied = emptyConditions()
   #isStopped = false
 
@@ -40,15 +48,16 @@ export class ThreadsHost implements FaultHost {
     return Date.now()
   }
 
-  after(delayMs: number, steps: () => FaultSteps<unknown>): () => void {
+  /** By default the delay is in real time, so that an advance does not shorten a fault. */
+  after(delayMs: number, steps: () => FaultSteps<unknown>, scheduler = backgroundScheduler): () => void {
     if (this.#isStopped) return () => {}
     const cancel = (): void => {
-      clearTimeout(timer)
-      this.#timers.delete(timer)
+      cancelTimer()
+      this.#timers.delete(cancelTimer)
     }
     // Errors are ignored. No caller waits for the end of a fault, and it can only fail if the runtime is stopping.
-    const timer = setTimeout(() => void runSteps(steps()).then(cancel, cancel), delayMs).unref()
-    this.#timers.add(timer)
+    const cancelTimer = scheduler.after(delayMs, () => void runSteps(steps()).then(cancel, cancel))
+    this.#timers.add(cancelTimer)
     return cancel
   }
 
@@ -138,7 +147,7 @@ export class ThreadsHost implements FaultHost {
 
   stop(): void {
     this.#isStopped = true
-    for (const timer of this.#timers) clearTimeout(timer)
+    for (const cancelTimer of this.#timers) cancelTimer()
     this.components.stop()
   }
 }

@@ -36,8 +36,9 @@ import type { WriteTracker } from './unobserved-write-tracker.js'
 /** The subset of the actor context that the client library needs. */
 export type ClientContext = Pick<
   Context<unknown, string>,
-  'nowMs' | 'clusterMs' | 'random' | 'run' | 'tell' | 'log' | 'self' | HistoryMembers
+  ClockMembers | 'random' | 'run' | 'tell' | 'log' | 'self' | HistoryMembers
 >
+type ClockMembers = 'nowMs' | 'skippedMs' | 'realMs' | 'clusterMs'
 type HistoryMembers = 'attribution' | 'keepsHistory' | 'record' | 'recordDecision' | 'onInspect'
 
 /** These options apply to all informers that use a client. */

@@ -17,6 +17,7 @@ import {
   type FlowHandle,
   type Ref,
   sleep,
+  sleepBetweenLooks,
   unattributed
 } from '../../runtime/actor/index.js'
 import { assert } from '../../runtime/std/index.js'
@@ -99,6 +100,8 @@ export class LeaderElector {
   #outwaitedRecord: string | undefined
   /** `atMs` is when the lease's current record was first observed, on the monotonic clock. */
   #observedLease: { readonly lease: Lease; readonly record: string; readonly atMs: number } | undefined
+  /** The part of the last wait in which the holder could not renew, because the clock was advanced. */
+  #excusedMs = 0
   #observedLeader = ''
   #isFailover = false
 
@@ -230,7 +233,13 @@ export class LeaderElector {
         backOff.reset()
         this.#setAwaitedHolder(this.leader)
         this.#followHolder()
-        yield* this.#standBy(Math.min(this.#expiresInMs(), retryPeriodMs * (1 + jitterFactor * this.#ctx.random())))
+        const expiresInMs = this.#expiresInMs()
+        yield* this.#standBy(
+          Math.min(
+            expiresInMs > 0 ? expiresInMs : retryPeriodMs,
+            retryPeriodMs * (1 + jitterFactor * this.#ctx.random())
+          )
+        )
       } else {
         // The lease is free but could not be acquired. Retry soon, because its namespace may not exist yet while the
         // cluster starts.
@@ -244,7 +253,7 @@ export class LeaderElector {
   *#standBy(waitMs: number): Flow<void> {
     this.#isStandingBy = true
     try {
-      yield* sleep('monotonic', waitMs)
+      this.#excusedMs = yield* sleepBetweenLooks(this.#ctx, waitMs)
     } finally {
       this.#isStandingBy = false
     }
@@ -268,7 +277,7 @@ export class LeaderElector {
   }
 
   /**
-   * Waits for a dead holder's Lease on the cluster clock, beside the campaign, so that `settled()` and `clock advance`
+   * Waits for a dead holder's Lease on the cluster clock, beside the campaign, so that `settled()` can
    * pass that time. This cannot depose a live leader, because it applies only to a record that was read before its
    * holder was found dead.
    */
@@ -388,7 +397,7 @@ export class LeaderElector {
     const { candidate } = this.#options
     if (this.leader === '' || this.leader === candidate.identity) return false
     if (candidate.isOwn(this.leader) && !candidate.isRestart) return false
-    return this.#expiresInMs() > 0 && this.#observedLease?.record !== this.#outwaitedRecord
+    return this.#expiresInMs() + this.#excusedMs > 0 && this.#observedLease?.record !== this.#outwaitedRecord
   }
 
   #expiresInMs(): number {

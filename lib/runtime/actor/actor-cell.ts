@@ -37,6 +37,7 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
   request: Envelope | undefined // The message that the current turn is handling.
   attribution: Attribution = unattributed // Why the code that is running now was started.
   keepsHistory = false
+  keepsRealTime = false
   readonly inspectors = new Set<Inspector>()
   guardedThrows = 0
   meter: ActorMeter | undefined

@@ -118,8 +118,7 @@ export interface Sink<I> {
 /** The consumer's end of a stream. The producer can be at most `window` items ahead of what the consumer has read. */
 export interface Source<I> {
   /**
-   * Waits for items, the end of the stream or a failure. Returns `idle` if nothing arrives within `timeoutMs` of real
-   * time.
+   * Waits for items, the end of the stream or a failure. Returns `idle` if nothing arrives within `timeoutMs`.
    */
   next(timeoutMs?: number): Flow<StreamBatch<I>>
   close(): void
@@ -157,7 +156,12 @@ export interface Context<P, T extends string = never> {
   readonly self: Ref<P>
   /** The incarnation number, which changes at each restart. It is unique among all actors of the thread. */
   readonly incarnation: number
-  readonly nowMs: number // The monotonic clock, which is monotonic and never scaled.
+  /** The monotonic clock. It is never scaled, but an advance of the cluster clock makes it skip ahead too. */
+  readonly nowMs: number
+  /** How much of `nowMs` advances have skipped. */
+  readonly skippedMs: number
+  /** `nowMs` without the skipped time. Use it for what waits for a program outside the cluster. */
+  readonly realMs: number
   /**
    * The cluster clock, in milliseconds since 1970. It can be scaled and advanced. Only a fault or a reset moves it
    * backwards.
@@ -292,10 +296,14 @@ export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
    */
   readonly mailboxMax?: number
   /**
-   * The short timers on the monotonic clock that run even in an idle cluster. An advance of the cluster clock does not
-   * wait for them.
+   * The short timers that run even in an idle cluster. An advance does not shorten its steps for them.
    */
   readonly backgroundTimers?: readonly string[]
+  /**
+   * If set, an advance moves neither the monotonic clock of this actor nor that of its ports. It is for actors that
+   * observe the cluster, and are not part of it.
+   */
+  readonly keepsRealTime?: true
   /** The kinds of port that the actor uses. The host loads them before it starts the actor. */
   readonly ports?: readonly PortKind<any>[]
 }

@@ -48,6 +48,12 @@ class CellContext {
   get nowMs(): number {
     return this.#cell.clocks.nowMs()
   }
+  get skippedMs(): number {
+    return this.#cell.clocks.skippedMs?.() ?? 0
+  }
+  get realMs(): number {
+    return this.nowMs - this.skippedMs
+  }
   get clusterMs(): number {
     return this.#cell.clocks.clusterMs()
   }

@@ -85,9 +85,11 @@ export class Dispatcher implements RouterOwner {
   start(address: string, actor: AnyActor, args: unknown, parent: string | undefined): string | undefined {
     if (this.#actors.has(address)) throw new Error(`${address} runs already`)
     const host = this.#host
-    const cell = this.clocks.attach(new Cell(address, actor, host.nextIncarnation(), host, host.random(address)))
-    cell.keepsHistory = host.record !== undefined
+    const cell = new Cell(address, actor, host.nextIncarnation(), host, host.random(address))
     const parentEntry = parent === undefined ? undefined : this.#actors.get(parent)
+    cell.keepsHistory = host.record !== undefined
+    cell.keepsRealTime = (isPort(address) ? parentEntry?.cell.actor : actor)?.keepsRealTime === true
+    this.clocks.attach(cell)
     const entry = new ActorEntry(cell, parent, parentEntry?.cell.incarnation ?? 0)
     this.#actors.set(address, entry)
     parentEntry?.children.add(address)

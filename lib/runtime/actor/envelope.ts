@@ -96,6 +96,7 @@ export interface AnyActor {
   readonly guarded?: true
   readonly mailboxMax?: number
   readonly backgroundTimers?: readonly string[]
+  readonly keepsRealTime?: true
   readonly ports?: readonly { readonly name: string }[]
 }
 

@@ -7,6 +7,7 @@ import type { ActorDetails, Delay } from './actor-definition.js'
 import type { ActorEntry } from './dispatcher-state-per-actor.js'
 import { isPort } from './envelope.js'
 import type { Clocks, Wait } from './pending-deadlines.js'
+import { type StepLimits, stepLimitsOf } from './step-limits.js'
 
 /**
  * Either a short wait, which is probably a retry or a poll, or a request to an I/O port, which may reply at any moment.
@@ -32,8 +33,6 @@ export interface Activity {
 const briefWaitMsMax = 500
 /** An I/O port that has not replied within this time is assumed to be waiting for something outside the cluster. */
 const portWaitMsMax = 1_000
-/** This includes most retries, but not the periodic renewals of leader elections. */
-const retryWaitMsMax = 1_000
 
 export class ActivityInspector {
   readonly #host: Clocks
@@ -82,25 +81,9 @@ export class ActivityInspector {
     }
   }
 
-  /**
-   * Whether an actor waits for something that takes real time: a save, a reply, or a short timer such as that of a
-   * retry.
-   */
-  get needsRealTime(): boolean {
-    for (const { cell, paused, blockedEffects } of this.#actors.values()) {
-      if (paused) continue
-      if (blockedEffects !== undefined) return true
-      for (const wait of cell.waits.on('monotonic'))
-        if (mayEndSoon(wait) && !cell.actor.backgroundTimers?.includes(wait.name)) return true
-    }
-    return false
-  }
-
-  /** The total number of turns of the open I/O ports. */
-  get portTurns(): number {
-    let total = 0
-    for (const { cell, turns } of this.#actors.values()) if (isPort(cell.address)) total += turns
-    return total
+  /** Returns what limits the next step of an advance. */
+  get stepLimits(): StepLimits {
+    return stepLimitsOf(this.#actors)
   }
 
   /** Skips all skippable delays that would end within `withinMs`. Call this only between turns. */
@@ -161,6 +144,3 @@ function briefWaitMsOf({ kind, clock, delayMs, atMs, to }: Wait, nowMs: number):
     ? delayMs
     : undefined
 }
-
-const mayEndSoon = ({ kind, delayMs }: Wait): boolean =>
-  kind === 'ask' || kind === 'open' || ((kind === 'sleep' || kind === 'timer') && delayMs <= retryWaitMsMax)

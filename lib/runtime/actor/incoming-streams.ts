@@ -89,7 +89,14 @@ export class IncomingStreams {
     const stream = this.#streams.get(id)
     if (stream === undefined) return { kind: 'end' }
     if (!stream.buffer.empty || stream.buffer.ended !== undefined) return this.#takeBatch(id, stream.buffer)
-    run.wait = this.#waits.arm('next', 'monotonic', timeoutMs > 0 ? timeoutMs : neverMs, run, id)
+    run.wait = this.#waits.arm(
+      'next',
+      'monotonic',
+      timeoutMs > 0 ? timeoutMs : neverMs,
+      run,
+      id,
+      stream.buffer.producer
+    )
     stream.reader = run.wait
     return undefined
   }

@@ -94,6 +94,8 @@ export {
   reject,
   sleep,
   sleepBeforeRetry,
+  sleepBetweenLooks,
+  sleepInRealTime,
   waitForCredit
 } from './operations-generators-wait-for.js'
 export { definePort, rejectOnThrow } from './port.js'
@@ -105,3 +107,4 @@ export {
   restartPolicyDefault
 } from './restart-policy.js'
 export { type JoinProtocol, ParallelFlows } from './run-generators-concurrently.js'
+export { fineStepMs } from './step-limits.js'

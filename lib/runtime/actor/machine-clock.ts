@@ -65,8 +65,10 @@ class MachineClock implements Clocks {
   readonly #host: Clocks
   #setting = healthySetting
   #aheadMs = 0 // The wall clock's offset, excluding drift since it was last set.
-  #changedAtMs = 0 // The host's real time when the setting last changed.
-  #readingAtChangeMs = 0 // The machine's real time when the setting last changed.
+  #changedAtMs = 0 // The host's monotonic time when the setting last changed.
+  #readingAtChangeMs = 0 // The machine's monotonic time when the setting last changed.
+  #hostSkippedMs = 0 // The time that the host had skipped then.
+  #skippedAtChangeMs = 0 // The time that the machine had skipped then.
 
   constructor(host: Clocks) {
     this.#host = host
@@ -74,6 +76,10 @@ class MachineClock implements Clocks {
 
   nowMs(): number {
     return this.#readingAtChangeMs + (this.#host.nowMs() - this.#changedAtMs) * this.rate
+  }
+
+  skippedMs(): number {
+    return this.#skippedAtChangeMs + ((this.#host.skippedMs?.() ?? 0) - this.#hostSkippedMs) * this.rate
   }
 
   clusterMs(): number {
@@ -89,11 +95,19 @@ class MachineClock implements Clocks {
     const hostMs = this.#host.nowMs()
     this.#readingAtChangeMs += (hostMs - this.#changedAtMs) * this.rate + jumpMs
     this.#changedAtMs = hostMs
+    this.#skippedAtChangeMs = this.skippedMs()
+    this.#hostSkippedMs = this.#host.skippedMs?.() ?? 0
     this.#aheadMs = skewMs + gainedMs + sum(Object.values(jumps))
     this.#setting = setting
     this.rate = rate
     return jumpMs
   }
+}
+
+/** Returns what a cell reads of its machine's clocks. */
+function clocksSeenBy({ keepsRealTime }: Cell, clocks: Clocks): Clocks {
+  if (!keepsRealTime) return clocks
+  return { nowMs: () => clocks.nowMs() - (clocks.skippedMs?.() ?? 0), clusterMs: () => clocks.clusterMs() }
 }
 
 /** The clocks of the machines whose actors one dispatcher runs. */
@@ -120,12 +134,24 @@ export class MachineClocks {
   }
 
   /** Gives a cell the clocks of its machine. Call this before the cell's first turn. */
-  attach(cell: Cell): Cell {
-    if (this.#clocks.size === 0) return cell
+  attach(cell: Cell): void {
+    cell.clocks = clocksSeenBy(cell, this.#host)
+    if (this.#clocks.size === 0) return
     cell.clocksAgree = this.#clocksAgree
     const clock = this.#clocks.get(machineOf(cell.address))
-    if (clock !== undefined) cell.setClocks(clock, clock.rate, 0)
-    return cell
+    if (clock !== undefined) cell.setClocks(clocksSeenBy(cell, clock), clock.rate, 0)
+  }
+
+  /**
+   * Postpones the timers of the actors that keep real time, after the host's monotonic clock has skipped `byMs`. Call
+   * this between turns.
+   */
+  handleSkip(byMs: number): void {
+    for (const entry of this.#actors.values()) {
+      if (!entry.cell.keepsRealTime) continue
+      entry.cell.waits.shift('monotonic', byMs)
+      this.#wakeups.update(entry)
+    }
   }
 
   /**
@@ -134,7 +160,7 @@ export class MachineClocks {
    */
   setBack(byMs: number): void {
     for (const entry of this.#actors.values()) {
-      entry.cell.waits.setBack(byMs)
+      entry.cell.waits.shift('cluster', -byMs)
       this.#wakeups.update(entry)
     }
   }
@@ -152,7 +178,7 @@ export class MachineClocks {
       cell.clocksAgree = this.#clocksAgree
       const clock = this.#clocks.get(machineOf(cell.address))
       if (clock === undefined) continue
-      cell.setClocks(clock, clock.rate, jumpsMs.get(clock) ?? 0)
+      cell.setClocks(clocksSeenBy(cell, clock), clock.rate, jumpsMs.get(clock) ?? 0)
       this.#wakeups.update(entry)
     }
   }

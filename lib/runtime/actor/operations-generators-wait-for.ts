@@ -4,6 +4,7 @@
 import type {
   AskName,
   Clock,
+  Context,
   Failure,
   Flow,
   MessageBody,
@@ -16,11 +17,12 @@ import type {
   StreamName
 } from './actor-definition.js'
 import { Rejection } from './actor-definition.js'
+import { fineStepMs } from './step-limits.js'
 
 /** The default number of items by which a producer may be ahead of its consumer. */
 export const streamWindowDefault = 256
 
-/** Sends a request and waits up to `timeoutMs` of real time for the reply. */
+/** Sends a request and waits up to `timeoutMs` for the reply. */
 export function* ask<Q, K extends AskName<Q>>(
   to: Ref<Q>,
   timeoutMs: number,
@@ -46,6 +48,27 @@ export function* open<Q, K extends StreamName<Q>>(
 
 export function* sleep(clock: Clock, delayMs: number): Flow<void> {
   yield { step: 'sleep', clock, delayMs }
+}
+
+/** Sleeps for a time that no advance shortens, because a program outside the cluster needs it. */
+export function* sleepInRealTime(ctx: Pick<Context<unknown>, 'skippedMs' | 'realMs'>, delayMs: number): Flow<void> {
+  const untilMs = ctx.realMs + delayMs
+  for (let remainingMs = delayMs; remainingMs > 0; remainingMs = untilMs - ctx.realMs) {
+    const { skippedMs } = ctx
+    yield* sleep('monotonic', remainingMs)
+    if (ctx.skippedMs === skippedMs) return
+  }
+}
+
+/**
+ * Sleeps between two looks at a peer's Lease, and returns the time that must not count against that peer. A long step
+ * of an advance wakes both at once, so the peer had no chance to renew.
+ */
+export function* sleepBetweenLooks(ctx: Pick<Context<unknown>, 'nowMs' | 'skippedMs'>, delayMs: number): Flow<number> {
+  const { nowMs, skippedMs } = ctx
+  yield* sleep('monotonic', delayMs)
+  const oversleptMs = Math.min(ctx.nowMs - nowMs - delayMs, ctx.skippedMs - skippedMs)
+  return Math.max(0, oversleptMs - fineStepMs)
 }
 
 /**

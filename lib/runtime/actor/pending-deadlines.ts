@@ -12,6 +12,8 @@ import type { Envelope } from './envelope.js'
 export interface Clocks {
   nowMs(): number
   clusterMs(): number
+  /** How much of `nowMs` advances have skipped. It is absent on a host that never skips time. */
+  skippedMs?(): number
 }
 
 /** The state of a running flow, including the request that it serves, if any, and its current wait. */
@@ -34,7 +36,7 @@ export interface Wait extends HeapMember {
   readonly delayMs: number // The duration that the actor requested.
   readonly clock: Clock
   readonly id: number // The request or stream ID for `ask`, `open` and `next`, and otherwise 0.
-  readonly to: string // The callee's address, for `ask` and `open`.
+  readonly to: string // The callee's address, for `ask`, `open` and `next`.
   readonly name: string // The timer's name, for `timer`.
   readonly window: number // For `open`, the number of items by which the producer may be ahead.
   readonly run: FlowRun | undefined
@@ -230,10 +232,10 @@ export class Waits {
   }
 
   /**
-   * Shifts the deadlines after the host's cluster clock was set back by `byMs`, so that every wait keeps its duration.
+   * Shifts the deadlines after one of the host's clocks has jumped by `byMs`, so that every wait keeps its duration.
    */
-  setBack(byMs: number): void {
-    for (const wait of this.#due.cluster.members) wait.atMs -= byMs
+  shift(clock: Clock, byMs: number): void {
+    for (const wait of this.on(clock)) wait.atMs += byMs
   }
 
   /** Converts a duration on the machine's clock to a duration on the host's clock. */

@@ -12,6 +12,7 @@ import type {
   ClockSettings,
   DispatcherCounters
 } from '../actor/index.js'
+import { stepStatusBytes } from './clocks/step-status.js'
 import type { LinkSide } from './links/link.js'
 import type { NetworkFaults } from './links/network-faults.js'
 import type { TraceCursor, TraceUpdate } from './trace/archive.js'
@@ -77,6 +78,8 @@ export interface ThreadControl {
   /** Resolves once everything that became due through a change of the cluster clock has run. */
   clockMoved(): Promise<void>
   activity(): Promise<Activity>
+  /** Returns an actor that waits for real I/O, if there is one. */
+  awaitingIo(): Promise<string | undefined>
   /** Skips the skippable delays that would end within this time. */
   skipDelays(withinMs: number): Promise<void>
   /** Ends the waits before retries. */
@@ -95,14 +98,14 @@ export interface ThreadReport {
  * The size of the control block, an array of 32-bit words that each thread shares with the main thread. The slot
  * constants below index it.
  */
-export const controlBytes = 40
+export const controlBytes = 24 + stepStatusBytes
 /** The main thread writes 1 here to pause the thread before its next turn, or 2 to make it exit. */
 export const pauseSlot = 0
 export const parkedSlot = 1 // This word is 1 while the thread is paused.
 export const turnCountSlot = 2 // The number of turns started, modulo 2^32.
 export const busySlot = 3 // This word is 1 while the thread is running a batch of turns.
 export const exitReasonSlot = 4 // The reason why the thread exited, as an index into `threadExitReasons`.
-export const stepStatusOffset = 20 // The remaining bytes hold the thread's `StepStatus`.
+export const stepStatusOffset = 24 // The remaining bytes hold the thread's `StepStatus`.
 
 export const threadExitReasons = ['', 'empty', 'memory', 'killed'] as const
 export type ThreadExitReason = Exclude<(typeof threadExitReasons)[number], ''>

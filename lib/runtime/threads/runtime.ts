@@ -23,8 +23,10 @@ import type {
   Reply
 } from '../actor/index.js'
 import { ask, clockSettingsOf, isPort, ownerOf } from '../actor/index.js'
+import type { AdvanceOptions, AdvanceOutcome } from './clocks/advance.js'
 import { ClockController } from './clocks/clock-controller.js'
 import { ClusterClock, clockBytes, machineMs } from './clocks/cluster-clock.js'
+import type { Scheduler } from './clocks/host-timers.js'
 import {
   controlBytes,
   type SpawnRequest,
@@ -321,9 +323,21 @@ export class Runtime implements ThreadDirectory {
     return this.#clockController.setScale(scale)
   }
 
-  /** Moves the cluster clock forward. Resolves once every thread has run the timers that became due. */
-  advanceClock(byMs: number, stepMs?: number): Promise<void> {
-    return this.#clockController.advance(byMs, stepMs)
+  /**
+   * Lets time pass quickly. Resolves when its consequences have finished, with the steps that timeouts did not follow.
+   */
+  advanceClock(byMs: number, options: Partial<AdvanceOptions> = {}): Promise<AdvanceOutcome> {
+    return this.#clockController.advance(byMs, options)
+  }
+
+  /** Makes an advance wait until `work` has finished, as it waits for the actors. */
+  holdClockDuring<V>(work: Promise<V>): Promise<V> {
+    return this.#clockController.holdDuring(work)
+  }
+
+  /** Runs timers in the main thread that an advance shortens. */
+  get scheduler(): Scheduler {
+    return this.#main
   }
 
   /** Moves the cluster clock back. Timers keep their durations. */

@@ -21,6 +21,7 @@ import {
 import { type Random, seededRandom } from '../std/index.js'
 import { TurnGuard } from './check-pause-exit-and-memory.js'
 import type { ClusterClock } from './clocks/cluster-clock.js'
+import { HostTimers } from './clocks/host-timers.js'
 import { StepStatus } from './clocks/step-status.js'
 import { WakeupTimer } from './clocks/wakeup-timer.js'
 import {
@@ -68,11 +69,13 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
   readonly #unsendable = new UnsendableQueue()
   readonly #spinWait = new SpinWait()
   readonly #wakeupTimer: WakeupTimer
+  readonly #hostTimers = new HostTimers()
   readonly #guard: TurnGuard
   readonly #stepStatus: StepStatus
   readonly #lastClockReading: Float64Array
   readonly #hasIncoming = (): boolean => this.#network.hasIncoming
   #maySpin: boolean
+  #skippedMs: number
   #lastIncarnation = 0
   #started = false
   #isInBatch = false
@@ -81,17 +84,20 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
   constructor(options: ThreadOptions) {
     this.#options = options
     this.clock = options.clock
+    this.#skippedMs = options.clock.skippedMs
     this.portMemory = options.portMemory
     this.historyMemory = options.history
     this.#control = new Int32Array(options.control)
     this.#journals = new Journals(
       options.journalRoot,
       this.published,
+      this,
       (...opened) => void options.directory.journalOpened(...opened).catch(() => undefined)
     )
     this.#maySpin = options.maySpin
     this.#guard = new TurnGuard(options)
     this.#guard.onPause(change => {
+      if (change === 'resumed') this.#followSkips()
       if (change === 'paused') void options.directory.parking(options.ordinal, this.#report()).catch(() => undefined)
     })
     this.#stepStatus = new StepStatus(options.control, stepStatusOffset)
@@ -113,7 +119,19 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
   nowMs(): number {
     const nowMs = performance.now()
     this.#lastClockReading[0] = nowMs
-    return nowMs
+    return nowMs + this.#skippedMs
+  }
+
+  skippedMs(): number {
+    return this.#skippedMs
+  }
+
+  after(delayMs: number, callback: () => void): () => void {
+    if (!this.#isInBatch) {
+      this.#schedule()
+      this.#followSkips()
+    }
+    return this.#hostTimers.add(this.nowMs() + delayMs, callback)
   }
 
   clusterMs(): number {
@@ -140,7 +158,7 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
   save(address: string, incarnation: number, bytes: Uint8Array, segment: number): boolean {
     this.#flush() // Send the messages that precede the save before blocking on the disk.
     const isSaved = this.#journals.save(address, bytes, segment, () =>
-      this.#runBatch(() => this.dispatcher.completeSave(address, incarnation))
+      this.dispatcher.completeSave(address, incarnation)
     )
     this.tracer?.nowUs() // Refresh the trace clock, so that messages sent after the save get the right time.
     return isSaved
@@ -317,6 +335,10 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
       : this.dispatcher.activities.snapshot(waits)
   }
 
+  async awaitingIo(): Promise<string | undefined> {
+    return this.dispatcher.activities.stepLimits.awaitingIo
+  }
+
   skipDelays(withinMs: number): Promise<void> {
     this.#runBatch(() => this.dispatcher.activities.skipDelays(withinMs))
     return this.clockMoved()
@@ -400,7 +422,7 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
     this.#isTickScheduled = false
     this.#runBatch(() => {
       const firedMs = this.#wakeupTimer.takeFiredMs()
-      if (firedMs !== undefined) this.#fireTimers(firedMs)
+      if (firedMs !== undefined) this.#fireTimers(firedMs + this.#skippedMs)
       if (this.dispatcher.drain(turnsPerDrain)) this.dispatcher.settle(turnsPerDrain)
     })
     if (this.#maySpin && !this.#isTickScheduled) this.#spinWait.spin(this.#hasIncoming)
@@ -408,9 +430,10 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
 
   // Handle queued messages before firing timers. Otherwise, in a thread that has fallen behind, a request could time
   // out although its reply has arrived.
-  #fireTimers(realMs: number): void {
+  #fireTimers(monotonicMs: number): void {
+    this.#hostTimers.fireDue(monotonicMs)
     this.dispatcher.drain(turnsPerDrain)
-    this.dispatcher.fireDueTimers('monotonic', realMs)
+    this.dispatcher.fireDueTimers('monotonic', monotonicMs)
     this.dispatcher.fireDueTimers('cluster', this.clock.nowMs())
   }
 
@@ -424,6 +447,16 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
     this.#isInBatch = true
     this.#control[busySlot] = 1
     this.#stepStatus.publishRunning()
+    this.#followSkips()
+  }
+
+  /** The monotonic clock changes only here, so that it never skips in the middle of a turn. */
+  #followSkips(): void {
+    this.clock.waitWhileHeld()
+    const { skippedMs } = this.clock
+    if (skippedMs === this.#skippedMs) return
+    this.dispatcher.clocks.handleSkip(skippedMs - this.#skippedMs)
+    this.#skippedMs = skippedMs
   }
 
   #finishBatch(deferFlush = false): void {
@@ -433,11 +466,28 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
     if (this.#unsendable.reportTo(dispatcher)) this.#flush()
     this.#control[busySlot] = 0
     if (dispatcher.runnable || deferFlush) this.#schedule()
-    this.#wakeupTimer.set(dispatcher.dueMs('monotonic'), dispatcher.dueMs('cluster'))
-    const isDone = !this.#isTickScheduled && this.#startupBuffer.isEmpty && !this.#network.isAwaitingRoute
-    if (isDone) this.#stepStatus.publishDone(dispatcher, !this.#network.isIdle)
+    const dueMs = Math.min(dispatcher.dueMs('monotonic'), this.#hostTimers.dueMs)
+    this.#wakeupTimer.set(dueMs - this.#skippedMs, dispatcher.dueMs('cluster'))
+    if (this.#stepStatus.isObserved) this.#publishIfIdle(dueMs)
     // Defer the exit so that a pending call from the main thread gets its response first.
     if (this.#isEmpty) setImmediate(() => this.#isEmpty && this.#options.exit('empty'))
+  }
+
+  #publishIfIdle(dueMs: number): void {
+    const { dispatcher } = this
+    if (this.#isTickScheduled || !this.#startupBuffer.isEmpty || this.#network.isAwaitingRoute) return
+    // A timer that is due already continues some work, as when a long list is sent in parts.
+    if (dueMs <= this.nowMs()) return
+    const { briefDueMs, hasRequests, awaitingIo, portTurns } = dispatcher.activities.stepLimits
+    this.#stepStatus.publishIdle({
+      clusterDueMs: dispatcher.dueMs('cluster'),
+      monotonicDueMs: this.clock.toMachineMs(dueMs),
+      briefDueMs: this.clock.toMachineMs(briefDueMs),
+      exactDueMs: this.clock.toMachineMs(this.#hostTimers.dueMs),
+      hasRequests,
+      isAwaitingIo: awaitingIo !== undefined,
+      portTurns
+    })
   }
 
   /** The current time on the trace clock. */

@@ -38,7 +38,7 @@ export class Applier {
     stateMachine.apply(entry, (proposerId, commandId, result) => {
       lessor.handleApplied(ctx, result)
       if (result.type === 'alarm') quota.handleAlarmApplied()
-      else if (result.type === 'auth') tokens.handleApplied(result.change, entry.index, ctx.nowMs)
+      else if (result.type === 'auth') tokens.handleApplied(result.change, entry.index, ctx.realMs)
       onResult(ctx, proposerId, commandId, result, stateMachine.mvcc.revision)
     })
     if (entry.kind === 'config') configChanges.apply(ctx, entry)

@@ -111,6 +111,9 @@ function raftLimitsOf({ heartbeatIntervalMs, electionTimeoutMs }: MemberConfig):
   }
 }
 
+export const heartbeatTicksOf = (config: MemberConfig): number =>
+  config.raft?.heartbeatTicks ?? raftLimitsOf(config).heartbeatTicks
+
 export const hasPreVote = (config: MemberConfig): boolean => config.raft?.preVote !== false
 
 /** Returns an upper bound of the election timeout, including its jitter. */
@@ -135,12 +138,13 @@ export function raftConfigOf(ctx: MemberContext, config: MemberConfig): RaftConf
 export const walOptionsOf = ({ segmentBytesMax }: MemberConfig, identity: WalIdentity): WalWriterOptions =>
   segmentBytesMax === undefined ? identity : { ...identity, segmentBytesMax }
 
-/** Sets the timer to fire once, after its configured interval. */
-export function schedulePeriodic(ctx: MemberContext, config: MemberConfig, timer: PeriodicTimer): void {
+/** Sets the timer to fire once, after its configured interval. Returns that interval. */
+export function schedulePeriodic(ctx: MemberContext, config: MemberConfig, timer: PeriodicTimer): number {
   const intervalsMs = {
     compact: config.compactEveryMs ?? compactEveryMsDefault,
     progress: config.watchProgressEveryMs ?? progressEveryMsDefault,
     corruption: config.corruptionCheckEveryMs ?? corruptionCheckEveryMsDefault
   }
   ctx.timer(timer, 'monotonic', intervalsMs[timer])
+  return intervalsMs[timer]
 }

@@ -7,7 +7,7 @@ import { Applier } from './applier.js'
 import { AccessControl } from './auth/access-control.js'
 import { AuthService } from './auth/auth-service.js'
 import { Tokens } from './auth/tokens.js'
-import { type MemberConfig, tickMsOf } from './config.js'
+import { heartbeatTicksOf, type MemberConfig, tickMsOf } from './config.js'
 import { CommitNotifications } from './consensus/commit-notifications.js'
 import { Elections } from './consensus/early-elections.js'
 import { LinearizableReads } from './consensus/linearizable-reads.js'
@@ -16,6 +16,7 @@ import { Proposals } from './consensus/proposals.js'
 import { RaftInbox } from './consensus/raft-inbox.js'
 import { RaftOutbox } from './consensus/raft-outbox.js'
 import { Ticker } from './consensus/ticker.js'
+import type { MemberContext } from './context.js'
 import { DiskMonitor } from './disk/disk-monitor.js'
 import { FullDisks } from './disk/full-disks.js'
 import { Compactor } from './kv/compactor.js'
@@ -40,11 +41,16 @@ import { Snapshotter } from './snapshots/snapshotter.js'
 
 export type Member = Readonly<ReturnType<typeof createMember>>
 
-export function createMember(config: MemberConfig, recovered: RecoveredState, peers: PeerMonitor, nowMs: number) {
+export function createMember(
+  config: MemberConfig,
+  recovered: RecoveredState,
+  peers: PeerMonitor,
+  clocks: Pick<MemberContext, 'nowMs' | 'skippedMs'>
+) {
   const { raft, stateMachine, log, reserve, proposerId } = recovered
 
   // These components feed Raft with time, messages, writes and reads.
-  const ticker = new Ticker(raft, tickMsOf(config), nowMs)
+  const ticker = new Ticker(raft, tickMsOf(config), heartbeatTicksOf(config), clocks)
   const notifications = new CommitNotifications()
   const inbox = new RaftInbox({ raft, reserve })
   const outbox = new RaftOutbox(notifications)

@@ -140,6 +140,13 @@ export class Raft {
     return this.#core.role === 'leader' ? idleLeaderTicks(this.#core) : idleElectionTicks(this.#core)
   }
 
+  /** The ticks until the next heartbeat is due. It is 0 if this member has missed one, or knows no leader. */
+  get ticksToHeartbeat(): number {
+    const { role, leader, settings, heartbeatElapsed, electionElapsed } = this.#core
+    if (leader === null) return 0
+    return Math.max(0, settings.heartbeatTicks - (role === 'leader' ? heartbeatElapsed : electionElapsed))
+  }
+
   /**
    * Proposes an entry and takes ownership of `data`. An accepted proposal can still be lost. It is committed only when
    * it appears in `committed` with the returned index and term.

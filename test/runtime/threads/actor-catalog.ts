@@ -141,9 +141,9 @@ const trouble: Actor<MisbehavingProtocol, void, State> = {
       function* beating(): Flow<void> {
         for (;;) {
           yield* sleep('cluster', 10_000)
-          const offsetMs = ctx.clusterMs - ctx.nowMs
+          const offsetMs = ctx.clusterMs - ctx.realMs
           for (let count = 0; count < 3; count++) yield* ask(to as Ref<MisbehavingProtocol>, 60_000, 'count')
-          ctx.log('heartbeat', { advancedMs: ctx.clusterMs - ctx.nowMs - offsetMs })
+          ctx.log('heartbeat', { advancedMs: ctx.clusterMs - ctx.realMs - offsetMs })
         }
       }
       ctx.run(beating())

@@ -429,7 +429,7 @@ test('a step of the clock waits for the messages that its timers cause', async (
   await h.start(a, 'trouble')
   await h.start(b, 'trouble')
   await h.runtime.call(a as Ref<MisbehavingProtocol>, timeoutMs, 'heartbeat', b)
-  await h.runtime.advanceClock(200_000, 10_000)
+  await h.runtime.advanceClock(200_000, { stepMs: 10_000 })
   const stepsDuring = linesOf(h, a, 'heartbeat').map(({ fields }) =>
     Math.abs(Math.round((fields.advancedMs as number) / 10_000))
   )
@@ -439,9 +439,38 @@ test('a step of the clock waits for the messages that its timers cause', async (
 test('a timer fires on time after an advance that ended shortly before it', async (t, h) => {
   await h.start(a, 'trouble')
   await h.runtime.call(a as Ref<MisbehavingProtocol>, timeoutMs, 'tick', 3_600_000)
-  await h.runtime.advanceClock(3_599_700, 600_000)
+  await h.runtime.advanceClock(3_599_700, { stepMs: 600_000 })
   await h.until('the timer fires', () => linesOf(h, a, 'tick').length > 0)
   t.equal(linesOf(h, a, 'tick').length, 1)
+})
+
+test('an advance times out a request across a cut, and delivers one across a slow link', async (t, h) => {
+  const hourMs = 3_600_000
+  const outcomeOf = async (tag: string) => {
+    await h.until(`the ${tag} request ends`, () => linesOf(h, a, 'outcome').some(line => line.fields.tag === tag))
+    return linesOf(h, a, 'outcome').at(-1).fields.code
+  }
+  await h.start(a)
+  await h.start(b)
+  await playAndFlush(h, a, b)
+  await h.runtime.setFaults({ ...noFaults, cut: ['m1>m2'] })
+  await play(h, a, { do: 'ask', to: b, type: 'echo', timeoutMs: 100_000, tag: 'cut' })
+  await h.runtime.advanceClock(150_000)
+  t.equal(await outcomeOf('cut'), 'timeout')
+  // One step of this size would pass both the delay and the timeout.
+  await h.runtime.setFaults({ ...noFaults, slowMs: { 'm1>m2': 70_000 } })
+  await play(h, a, { do: 'ask', to: b, type: 'echo', timeoutMs: 140_000, tag: 'slow' })
+  await h.runtime.advanceClock(100 * hourMs, { stepMs: hourMs })
+  t.equal(await outcomeOf('slow'), undefined)
+})
+
+test('an advance does not shorten the timeout of a call from outside', async (t, h) => {
+  await h.start(b, 'trouble')
+  await h.pause({ thread: b })
+  const reply = h.runtime.call(misbehaving, timeoutMs, 'count')
+  await h.runtime.advanceClock(10 * timeoutMs, { stepMs: timeoutMs })
+  await h.resume({ thread: b })
+  t.hasStrict(await reply, { ok: true })
 })
 
 test('a cut link drops messages in one direction, and a slow link delays them in order', async (t, h) => {

@@ -13,7 +13,7 @@ import {
   isRunnable,
   listenOnLocalSocket
 } from '../../../runtime/platform/index.js'
-import { confirmActivity, flushSocketReads } from '../../../runtime/threads/index.js'
+import { confirmActivity, flushSocketReads, type Stall } from '../../../runtime/threads/index.js'
 import type { ClusterActors } from '../read-only-cluster-views.js'
 import { chooseStepMs } from './clock-step-size.js'
 import { ClockFollower, type FollowingProgram } from './connect-program-to-clock.js'
@@ -43,11 +43,17 @@ export interface SkipParams {
    * If set, the call returns after the first API request that is not routine. Lease renewals, for example, are routine.
    */
   readonly untilRequest?: boolean
+  /**
+   * If set, the components' timeouts follow the clock too. `explore` leaves it off, because its API rules hold
+   * requests.
+   */
+  readonly movesTimeouts?: boolean
 }
 
 export interface SkipReply {
   readonly skippedMs: number
   readonly steps: number
+  readonly stalls: readonly Stall[]
 }
 
 /** A standby takes over a Lease that it has not seen change for 15 s, so it must see several renewals in that time. */
@@ -147,6 +153,7 @@ export class ClockFollowers {
       performance.now() >= untilMs ||
       (untilRequest && this.#requests !== requests) ||
       !users.every(user => this.#follows(user))
+    const stalls: Stall[] = []
     let skippedMs = 0
     let { steps = 0 } = params
     for (; (await this.#untilIdle(shouldStop)) && remainingMs(skippedMs) > 0 && !shouldStop(); steps++) {
@@ -156,13 +163,14 @@ export class ClockFollowers {
       const stepMs = Math.min(remainingMs(skippedMs), chooseStepMs(stepInput, timerSets, this.#delayMs))
       // A process that connects during the step gets the new time at once.
       for (const follower of this.#followers) follower.behindMs += stepMs
-      await runtime.advanceClock(stepMs, stepMs)
+      const outcome = await runtime.advanceClock(stepMs, { stepMs, keepsTimeouts: params.movesTimeouts !== true })
+      stalls.push(...outcome.stalls)
       await this.#catchUp()
       skippedMs += stepMs
     }
     // A paused program reads this command when it resumes.
     for (const follower of this.#followers) if (follower.behindMs > 0) void follower.catchUp(this.#aheadMs, true)
-    return { skippedMs, steps }
+    return { skippedMs, steps, stalls }
   }
 
   async #catchUp(): Promise<void> {

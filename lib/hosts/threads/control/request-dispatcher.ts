@@ -3,7 +3,6 @@
 import type { TopologyQuery } from '../../../faults/index.js'
 import type { ControlRequest } from '../../../io/control/node/index.js'
 import type { KabukiApiRequest } from '../../../kubernetes/apiserver/index.js'
-import { scaleMax } from '../../../runtime/threads/index.js'
 import type { ClientBatch } from '../../../tools/chaos/clients/index.js'
 import type { ContainerCommand } from '../../../tools/chaos/experiment/index.js'
 import type { Probe } from '../../../tools/chaos/probe/index.js'
@@ -22,6 +21,7 @@ import { explainRoute } from './explain-service-route.js'
 import type { NamedProgram } from './host-program-images.js'
 import type { JoinParams } from './join-command.js'
 import { listMachineRoutes } from './machine-routes.js'
+import { moveClock } from './move-clock.js'
 import { readStoreChanges, type StoreChangesParams } from './read-changes-since-revision.js'
 import type { HistoryOptions, RequestFilter } from './request-history.js'
 import {
@@ -243,22 +243,4 @@ async function handleClockRequest(cluster: ControlledCluster, method: string, pa
   if (method === 'follow') return cluster.followers.handleAction(params as FollowParams)
   await cluster.beforeClockMoves()
   return cluster.followers.skip(params as SkipParams)
-}
-
-async function moveClock(cluster: ControlledCluster, { advanceMs, stepMs, scale }: ClockParams): Promise<unknown> {
-  const { runtime, followers } = cluster
-  if ((scale ?? 1) !== 1 && followers?.hasFollowers)
-    throw new Error('a program follows the clock, so its speed cannot change: advance it instead')
-  if (scale !== undefined && !(scale > 0 && scale <= scaleMax))
-    throw new Error(`the scale must be above 0 and at most ${scaleMax}`)
-  if (stepMs !== undefined && !(stepMs > 0)) throw new Error('the clock step must be greater than 0')
-  if ((scale ?? 1) !== 1 || (advanceMs ?? 0) > 0) await cluster.beforeClockMoves()
-  if (scale !== undefined) await runtime.setClockScale(scale)
-  // Some controllers start after a delay in real time, and would miss the time that is about to pass.
-  if ((advanceMs ?? 0) > 0) await runtime.skipDelays(0)
-  if (advanceMs !== undefined && advanceMs > 0 && followers?.hasFollowers)
-    await followers.skip({ ms: advanceMs, stepMsMax: stepMs ?? 1_000 })
-  else if (advanceMs !== undefined) await runtime.advanceClock(advanceMs, stepMs)
-  cluster.saveMetadata()
-  return { clusterTime: new Date(runtime.clock.nowMs()).toISOString(), timeScale: runtime.clock.scale }
 }

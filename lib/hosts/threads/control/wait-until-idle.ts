@@ -265,7 +265,7 @@ class Settler {
       const { followers } = this.#cluster
       await (followers?.hasFollowers
         ? followers.skip({ ms: inMs, stepMsMax: 1_000, forMs: overtimeMs })
-        : runtime.advanceClock(Math.max(0, inMs)))
+        : runtime.advanceClock(Math.max(0, inMs), { keepsTimeouts: true }))
       this.#cluster.saveMetadata()
     }
     await this.#waitForPauseInTurns()

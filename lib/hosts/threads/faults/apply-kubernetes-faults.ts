@@ -3,6 +3,7 @@
 
 import {
   type ActionReport,
+  awaitResult,
   bootRequestFor,
   type FaultBase,
   type FaultConditions,
@@ -51,10 +52,10 @@ export class ClusterFaultHost extends ThreadsHost {
     this.#rules = new ApiRules(cluster)
     this.#discovery = new TopologyDiscovery(cluster, this.components, machine => this.isTerminated(machine))
     this.#kubelets = new KubeletConditions({
-      after: (delayMs, steps) => this.after(delayMs, steps),
+      after: (delayMs, steps) => this.after(delayMs, steps, runtime.scheduler),
       perform: work => runtime.perform(work),
       clusterMs: () => runtime.clock.nowMs(),
-      powerOff
+      powerOff: machine => awaitResult(runtime.holdClockDuring(runSteps(powerOff(machine))))
     })
   }
 

@@ -28,6 +28,8 @@ const delayingActions = ['slow', 'duplicate', 'reorder']
 export class FaultDriver {
   readonly injector: Injector
   readonly host: ClusterFaultHost
+  /** The cluster time at which a fault last began or ended. */
+  lastChangeMs = Number.NEGATIVE_INFINITY
   readonly #lastInjections = new Map<string, Promise<unknown>>() // The most recent injection of each exclusive action.
   readonly #kernel: ClusterInfo['runtime']['kernel']
 
@@ -37,6 +39,7 @@ export class FaultDriver {
     this.injector = new Injector(this.host)
     watchBypasses(cluster, this.injector)
     this.injector.listen(({ type, record }) => {
+      this.lastChangeMs = cluster.runtime.clock.nowMs()
       if (type === 'began') cluster.actions.add(cluster, record, faultKindOf(record.fault).endsFaults !== true)
     })
   }

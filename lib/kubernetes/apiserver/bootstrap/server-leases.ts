@@ -5,7 +5,7 @@
 // leases, so a server deletes any key that it has seen unchanged for the whole lease duration. Clocks of different
 // servers are never compared. Only time during which the store responded counts, so a store outage removes no server.
 
-import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import { type Flow, sleepBetweenLooks } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import type { StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
 import type { LoopbackClient } from '../context/loopback.js'
@@ -36,8 +36,10 @@ export class ServerLeases {
   readonly #endpoint: ServerEndpoint
   readonly #key: string
   readonly #replicas: readonly string[] | undefined
-  /** The revision of each key, and the real time at which we first saw that revision. */
+  /** The revision of each key, and the time at which we first saw that revision. */
   #seen = new Map<string, { readonly revision: number; readonly sinceMs: number }>()
+  /** The part of the last wait in which the other servers could not renew, because the clock was advanced. */
+  #excusedMs = 0
 
   /**
    * If all servers are in this process, `replicas` has their addresses. Other leases are then left over from an earlier
@@ -54,7 +56,7 @@ export class ServerLeases {
   /** Call this after a first `renew`. */
   *renewPeriodically(): Flow<void> {
     for (;;) {
-      yield* sleep('monotonic', renewEveryMs)
+      this.#excusedMs = yield* sleepBetweenLooks(this.#storage.ctx, renewEveryMs)
       yield* this.renew()
     }
   }
@@ -115,7 +117,7 @@ export class ServerLeases {
       const previous = before.get(key)
       const sinceMs = previous?.revision === revision ? previous.sinceMs : nowMs
       this.#seen.set(key, { revision, sinceMs })
-      if (nowMs - sinceMs >= leaseDurationMs || this.#isLeftOver(key)) {
+      if (nowMs - sinceMs - this.#excusedMs >= leaseDurationMs || this.#isLeftOver(key)) {
         const compares = [{ key, target: 'mod', result: 'equal', operand: revision } as const]
         yield* store.txn(
           { compares, success: [{ type: 'delete', key }], failure: [] },

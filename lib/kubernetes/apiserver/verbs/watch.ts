@@ -68,7 +68,8 @@ export function* watch(
   const options = watchOptionsOf(call.query, () => ctx.random())
   const selection = selectionOf(call)
   const presentation = new ResponseSerializer(call.resource, call.accepted, call.protobuf)
-  const deadlineMs = ctx.nowMs + options.timeoutMs
+  // An advance does not end a watch, because its client may be a program that keeps real time.
+  const deadlineMs = ctx.realMs + options.timeoutMs
   checkCacheIsLive(registry)
   // A watch that resumes from a revision waits here only until the cache is initialized. For other watches, a failure
   // to reach the requested state is reported in the stream.
@@ -113,7 +114,7 @@ function* streamEvents(
     const audience = yield* catchUpAndJoin(registry, openWatch, selection, options, position)
     if (audience === undefined) return
     openWatch.client.onCaughtUp()
-    for (let remainingMs = deadlineMs - ctx.nowMs; remainingMs > 0; remainingMs = deadlineMs - ctx.nowMs) {
+    for (let remainingMs = deadlineMs - ctx.realMs; remainingMs > 0; remainingMs = deadlineMs - ctx.realMs) {
       yield* sleep('monotonic', Math.min(remainingMs, endPollIntervalMs))
       if (audience.isClosed || openWatch.isClosed) return
     }
@@ -129,7 +130,7 @@ function* streamEvents(
 /** Waits until the cache has reached `revision`. Returns false if the watch times out first. */
 function* awaitPosition(registry: Registry, revision: number, deadlineMs: number): Flow<boolean> {
   while (revision > registry.cache.revision) {
-    if (registry.ctx.nowMs >= deadlineMs) return false
+    if (registry.ctx.realMs >= deadlineMs) return false
     const reached = yield* ask(registry.ctx.self, freshTimeoutMs, 'reach', { revision })
     if (!reached.ok && reached.error.code === 'restored') throw errors.serviceUnavailable(reached.error.detail)
   }

@@ -32,8 +32,8 @@ export interface AdmissionVerdict {
 }
 
 const admitted: AdmissionVerdict = {}
-const retryMs = 1_000 // This delay is in real time, because it waits for the API server to become reachable.
-// How long a fetched Node is reused, in real time. Pods that select the same label often arrive together.
+const retryMs = 1_000
+// How long a fetched Node is reused. Pods that select the same label often arrive together.
 const nodeCacheTtlMs = 5_000
 
 export class PodAdmission {

@@ -15,8 +15,8 @@ const graceSecondsDefault = 30
  * remains.
  */
 export const graceSecondsMin = 2
-const statusPollMs = 10 // The real time between checks of whether the pod's final status has been written.
-const retryMs = 1_000 // This delay is in real time.
+const statusPollMs = 10 // The time between checks of whether the pod's final status has been written.
+const retryMs = 1_000
 
 /**
  * Returns a container's grace period. When the whole pod terminates, `overrideSeconds` overrides the pod's own grace

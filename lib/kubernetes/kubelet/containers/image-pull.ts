@@ -39,7 +39,7 @@ export const configRetryMs = 10_000 // Upstream's pod worker backs off for the s
 export const pullCancelled: PullFailure = { ok: false, retryAtMs: 0 }
 const pullErrorVisibleMs = 1_000 // The status shows ErrImagePull for this long before it changes to ImagePullBackOff.
 /**
- * The real time until the first progress event. The interval then doubles, because a pod is limited to a burst of 25
+ * The time until the first progress event. The interval then doubles, because a pod is limited to a burst of 25
  * events.
  */
 const firstProgressMs = 5_000

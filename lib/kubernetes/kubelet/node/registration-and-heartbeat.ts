@@ -80,7 +80,7 @@ export const resolveNodeIntervals = (overrides: Partial<NodeIntervals>, isSimula
   ...(overrides.togetherAtMs !== undefined && { togetherAtMs: overrides.togetherAtMs })
 })
 
-const retryMs = 200 // The real time between attempts to register.
+const retryMs = 200 // The time between attempts to register.
 const leaseTimeoutMs = 10_000
 /** The shortest sleep, as a fraction of the period. It prevents a node that just woke from waking again immediately. */
 const delayFractionMin = 0.02

@@ -10,7 +10,7 @@ import type { PodHistory } from '../pod-history.js'
 import type { PodHost } from '../pod-worker-dependencies.js'
 import { statusPatch } from './patch.js'
 
-const retryMs = 1_000 // This delay is in real time, because it waits for the API server to become reachable.
+const retryMs = 1_000
 /** When to repeat a write that admission has denied. Upstream's status manager syncs all pods this often. */
 export const deniedRetryMs = 10_000
 const holdMs = 1_000

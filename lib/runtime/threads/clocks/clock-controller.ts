@@ -1,17 +1,16 @@
 // Changes the cluster clock. Changes are serialized, so that all threads have seen one before the next is made.
 
-import type { ThreadHandle } from '../main/thread-handle.js'
+import { fineStepMs } from '../../actor/index.js'
 import type { ThreadRegistry } from '../main/thread-registry.js'
+import { Advance, type AdvanceOptions, type AdvanceOutcome, fireDueTimers } from './advance.js'
 import type { ClusterClock } from './cluster-clock.js'
-import { fireDueTimers, stepAndWaitUntilIdle } from './wait-until-idle.js'
-
-const stepMsDefault = 1000
 
 export class ClockController {
   readonly #clock: ClusterClock
   readonly #registry: ThreadRegistry
   readonly #onChange: () => void
   #pendingChanges: Promise<unknown> = Promise.resolve()
+  #holds = 0
 
   /** `onChange` is called as soon as the clock's time or speed has changed. */
   constructor(clock: ClusterClock, registry: ThreadRegistry, onChange: () => void) {
@@ -24,19 +23,27 @@ export class ClockController {
     return this.#applyChange(() => this.#clock.set(this.#clock.nowMs(), scale))
   }
 
-  /**
-   * Advances the clock in small steps, so that a timer and its consequences finish before the timers of the next step
-   * fire.
-   */
-  async advance(byMs: number, stepMs = stepMsDefault): Promise<void> {
+  async advance(byMs: number, options: Partial<AdvanceOptions>): Promise<AdvanceOutcome> {
+    const { stepMs = fineStepMs, keepsTimeouts = false, calmMs = 0 } = options
     if (!(byMs >= 0)) throw new RangeError(`cluster time never runs backwards: it cannot be advanced by ${byMs} ms`)
-    for (let remainingMs = byMs; remainingMs > 0; remainingMs -= stepMs) {
-      const move = (): void => this.#clock.set(this.#clock.nowMs() + Math.min(remainingMs, stepMs), this.#clock.scale)
-      await stepAndWaitUntilIdle(this.#registry, () =>
-        this.#applyChange(move, () => this.#observeThreads(remainingMs <= stepMs))
-      )
+    const host = {
+      clock: this.#clock,
+      registry: this.#registry,
+      isChanging: () => this.#holds > 0,
+      onMoved: this.#onChange
     }
-    for (const { stepStatus } of this.#registry.threads) stepStatus.isObserved = false
+    if (byMs === 0) return { stalls: [], calmMs }
+    return this.#enqueue(() => new Advance(host, { stepMs, keepsTimeouts, calmMs }).run(byMs))
+  }
+
+  /** Makes an advance wait until `work` has finished. */
+  async holdDuring<V>(work: Promise<V>): Promise<V> {
+    this.#holds++
+    try {
+      return await work
+    } finally {
+      this.#holds--
+    }
   }
 
   /** Moves the clock backwards. Pending timers keep their durations. */
@@ -46,25 +53,17 @@ export class ClockController {
     this.#onChange()
   }
 
-  /**
-   * Asks all threads to publish their status, and returns those that this step must wake. The last step wakes all,
-   * because each has to work out again when its next timer is due in real time.
-   */
-  #observeThreads(isLastStep: boolean): readonly ThreadHandle[] {
-    const { threads } = this.#registry
-    const nowMs = this.#clock.nowMs()
-    const toWake = isLastStep ? threads : threads.filter(({ stepStatus }) => stepStatus.mayBeDue(nowMs))
-    for (const { stepStatus } of threads) stepStatus.isObserved = true
-    return toWake
-  }
-
-  #applyChange(change: () => void, threadsToWake = () => this.#registry.threads): Promise<void> {
-    const moved = this.#pendingChanges.then(() => {
+  #applyChange(change: () => void): Promise<void> {
+    return this.#enqueue(() => {
       change()
       this.#onChange()
-      return fireDueTimers(threadsToWake())
+      return fireDueTimers(this.#registry.threads)
     })
-    this.#pendingChanges = moved.catch(() => undefined)
-    return moved
+  }
+
+  #enqueue<V>(change: () => Promise<V>): Promise<V> {
+    const changed = this.#pendingChanges.then(change)
+    this.#pendingChanges = changed.catch(() => undefined)
+    return changed
   }
 }

@@ -4,14 +4,17 @@
 // goes backwards only through `setBack`. A thread sees that change when it calls `catchUp`, and shifts its timers at
 // the same moment.
 //
-// Real time is each thread's own `performance.now()`, so only durations of real time can be passed between threads.
+// A thread's monotonic clock is its own `performance.now()` plus the time that advances have skipped, so only durations
+// can be passed between threads.
 
 const sequenceSlot = 0
+const heldSlot = 1 // Like the sequence, this is a 32-bit word. The other slots hold 64-bit numbers.
 const realBaseSlot = 1
 const clusterBaseSlot = 2
 const scaleSlot = 3
 const setBackSlot = 4 // The total amount by which the clock has been set back. The other slots do not include it.
-export const clockBytes = 40
+const skippedSlot = 5
+export const clockBytes = 48
 export const scaleMax = 60
 
 /** Milliseconds of the machine's monotonic clock, the same in every thread. */
@@ -70,6 +73,37 @@ export class ClusterClock {
   /** Converts a time on the machine's monotonic clock to this thread's `performance.now()`. */
   hereMs(machineMs: number): number {
     return machineMs - this.#offsetMs
+  }
+
+  /** Converts a time on this thread's `performance.now()` to the machine's monotonic clock. */
+  toMachineMs(hereMs: number): number {
+    return hereMs + this.#offsetMs
+  }
+
+  /** The total time that the monotonic clocks have skipped. */
+  get skippedMs(): number {
+    return this.#floats[skippedSlot] as number
+  }
+
+  /** Makes the monotonic clocks skip ahead. Only the main thread may call this, inside `whileHeld`. */
+  skip(byMs: number): void {
+    this.#floats[skippedSlot] = this.skippedMs + byMs
+  }
+
+  /** Keeps the other threads from beginning a batch of turns during `change`. Only the main thread may call this. */
+  whileHeld<V>(change: () => V): V {
+    Atomics.store(this.#ints, heldSlot, 1)
+    try {
+      return change()
+    } finally {
+      Atomics.store(this.#ints, heldSlot, 0)
+      Atomics.notify(this.#ints, heldSlot)
+    }
+  }
+
+  /** Blocks the thread until `whileHeld` has returned, which takes microseconds. */
+  waitWhileHeld(): void {
+    while (Atomics.load(this.#ints, heldSlot) === 1) Atomics.wait(this.#ints, heldSlot, 1)
   }
 
   get scale(): number {

@@ -1,63 +1,81 @@
-// While the cluster clock advances, each thread publishes in shared memory whether it has work and when its next timer
-// is due. The main thread can then tell which threads a step concerns, and when they are done, without waking any.
+// While the clock advances, each thread publishes in shared memory whether it has work and what it waits for. The main
+// thread can then size a step, and tell which threads it concerns and when they are done, without waking any.
 //
 // At other times nothing is published, so a batch of turns pays only for reading one word.
 
-import type { Dispatcher } from '../../actor/index.js'
-
-/**
- * A thread that is `waiting` has nothing to run now, but expects work that takes real time, such as a reply or a retry.
- */
-const states = ['running', 'waiting', 'idle'] as const
-export type StepState = (typeof states)[number]
+/** The times on the monotonic clock are the same in every thread: `machineMs()` plus the skipped time. */
+export interface IdleThread {
+  /** When the next timer on each clock is due. */
+  readonly clusterDueMs: number
+  readonly monotonicDueMs: number
+  /** When the first short wait of an actor ends. */
+  readonly briefDueMs: number
+  /** When the first message on a slow link arrives, or the first save on a slow disk ends. */
+  readonly exactDueMs: number
+  readonly hasRequests: boolean
+  readonly isAwaitingIo: boolean
+  /** This number changes whenever the thread does I/O through a port. */
+  readonly portTurns: number
+}
 
 const observedSlot = 0
-const stateSlot = 1
-const portTurnsSlot = 2
-const wordCount = 3
+const idleSlot = 1
+const wordCount = 2
+const numberCount = 7
+export const stepStatusBytes = 4 * wordCount + 8 * numberCount
 
 export class StepStatus {
   readonly #words: Int32Array
-  readonly #dueMs: Float64Array
+  readonly #numbers: Float64Array
 
   constructor(control: SharedArrayBuffer, offset: number) {
     this.#words = new Int32Array(control, offset, wordCount)
-    this.#dueMs = new Float64Array(control, offset + this.#words.byteLength, 1)
+    this.#numbers = new Float64Array(control, offset + this.#words.byteLength, numberCount)
   }
 
-  /** The main thread sets this. The other values are valid once the thread has then finished a batch. */
   get isObserved(): boolean {
     return Atomics.load(this.#words, observedSlot) === 1
   }
 
+  /** The main thread sets this. The thread then counts as running until it has finished a batch. */
   set isObserved(isObserved: boolean) {
+    Atomics.store(this.#words, observedSlot, 0)
+    Atomics.store(this.#words, idleSlot, 0)
     Atomics.store(this.#words, observedSlot, Number(isObserved))
   }
 
-  get state(): StepState {
-    return this.isObserved ? (states[Atomics.load(this.#words, stateSlot)] as StepState) : 'waiting'
-  }
-
-  /** This number changes whenever the thread does I/O through a port. */
-  get portTurns(): number {
-    return Atomics.load(this.#words, portTurnsSlot)
-  }
-
-  /** Returns false only if the thread certainly has no timer that is due at this cluster time. */
-  mayBeDue(clusterMs: number): boolean {
-    return this.state !== 'idle' || (this.#dueMs[0] as number) <= clusterMs
+  /** This is undefined while the thread is running. */
+  get idle(): IdleThread | undefined {
+    if (!this.isObserved || Atomics.load(this.#words, idleSlot) === 0) return undefined
+    const [clusterDueMs = 0, monotonicDueMs = 0, briefDueMs = 0, exactDueMs = 0, requests, io, portTurns = 0] =
+      this.#numbers
+    return {
+      clusterDueMs,
+      monotonicDueMs,
+      briefDueMs,
+      exactDueMs,
+      hasRequests: requests === 1,
+      isAwaitingIo: io === 1,
+      portTurns
+    }
   }
 
   publishRunning(): void {
-    if (this.isObserved) Atomics.store(this.#words, stateSlot, states.indexOf('running'))
+    if (this.isObserved) Atomics.store(this.#words, idleSlot, 0)
   }
 
-  /** Call this when the thread has sent its messages and has nothing to run. */
-  publishDone(dispatcher: Dispatcher, hasDelayedMessages: boolean): void {
-    if (!this.isObserved) return
-    const { portTurns, needsRealTime } = dispatcher.activities
-    this.#dueMs[0] = dispatcher.dueMs('cluster')
-    Atomics.store(this.#words, portTurnsSlot, portTurns)
-    Atomics.store(this.#words, stateSlot, states.indexOf(hasDelayedMessages || needsRealTime ? 'waiting' : 'idle'))
+  /** Call this when the thread is observed, has sent its messages and has nothing to run. */
+  publishIdle(thread: IdleThread): void {
+    const { clusterDueMs, monotonicDueMs, briefDueMs, exactDueMs, hasRequests, isAwaitingIo, portTurns } = thread
+    this.#numbers.set([
+      clusterDueMs,
+      monotonicDueMs,
+      briefDueMs,
+      exactDueMs,
+      Number(hasRequests),
+      Number(isAwaitingIo),
+      portTurns
+    ])
+    Atomics.store(this.#words, idleSlot, 1)
   }
 }

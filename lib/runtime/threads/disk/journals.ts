@@ -1,6 +1,7 @@
 // Holds the journals of one thread's actors, and opens each on first use.
 
 import * as path from 'node:path'
+import type { Scheduler } from '../clocks/host-timers.js'
 import { diskConditionOf } from './disk-faults.js'
 import { corruptJournal, Journal, syncedBytes } from './journal.js'
 import { markFileOf } from './journal-synced-position-file.js'
@@ -8,16 +9,19 @@ import { markFileOf } from './journal-synced-position-file.js'
 export class Journals {
   readonly #root: string
   readonly #published: ReadonlyMap<string, unknown>
+  readonly #scheduler: Scheduler
   readonly #onOpened: (owner: string, directory: string, synced: SharedArrayBuffer) => void
   readonly #journals = new Map<string, Journal>()
 
   constructor(
     root: string,
     published: ReadonlyMap<string, unknown>,
+    scheduler: Scheduler,
     onOpened: (owner: string, directory: string, synced: SharedArrayBuffer) => void
   ) {
     this.#root = root
     this.#published = published
+    this.#scheduler = scheduler
     this.#onOpened = onOpened
   }
 
@@ -45,7 +49,7 @@ export class Journals {
     const journal = this.of(owner)
     journal.append(bytes, segment)
     const delayMs = journal.condition()?.delayMs
-    if (delayMs !== undefined) setTimeout(onSaved, delayMs).unref()
+    if (delayMs !== undefined) this.#scheduler.after(delayMs, onSaved)
     return delayMs === undefined
   }
 

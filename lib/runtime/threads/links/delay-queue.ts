@@ -1,6 +1,8 @@
 // Delays the items that are sent over a slow link between two machines. They are delivered in order unless the sender
 // allows reordering.
 
+import { realTimeScheduler, type Scheduler } from '../clocks/host-timers.js'
+
 const waitingMax = 1 << 16
 /**
  * Items in flight arrive within this time after a link is healed. Otherwise a delay of an hour would continue long
@@ -10,11 +12,13 @@ const delayAfterHealMsMax = 1_000
 
 export class DelayQueue<T> {
   #waiting: { atMs: number; readonly item: T }[] = [] // The pending items, sorted by delivery time.
-  #timer: NodeJS.Timeout | undefined
+  #cancelTimer: (() => void) | undefined
   #lastMs = 0
   readonly #deliver: (item: T) => void
+  readonly #scheduler: Scheduler
 
-  constructor(deliver: (item: T) => void) {
+  constructor(deliver: (item: T) => void, scheduler = realTimeScheduler) {
+    this.#scheduler = scheduler
     this.#deliver = deliver
   }
 
@@ -25,7 +29,7 @@ export class DelayQueue<T> {
   /** Queues an item. Returns false if the queue is full. */
   send(item: T, delayMs: number, isInOrder = true): boolean {
     if (this.#waiting.length >= waitingMax) return false
-    let atMs = performance.now() + delayMs
+    let atMs = this.#scheduler.nowMs() + delayMs
     if (isInOrder) {
       // Never overtake earlier items, even if the link has become faster.
       atMs = Math.max(this.#lastMs, atMs)
@@ -44,26 +48,27 @@ export class DelayQueue<T> {
 
   /** Brings pending deliveries forward after the link's maximum delay has changed to `delayMs`. */
   capDelay(delayMs: number): void {
-    const latestMs = performance.now() + Math.max(delayMs, delayAfterHealMsMax)
+    const latestMs = this.#scheduler.nowMs() + Math.max(delayMs, delayAfterHealMsMax)
     for (const waiting of this.#waiting) waiting.atMs = Math.min(waiting.atMs, latestMs)
     this.#lastMs = Math.min(this.#lastMs, latestMs)
     this.#arm()
   }
 
   close(): void {
-    clearTimeout(this.#timer)
+    this.#cancelTimer?.()
     this.#waiting = []
   }
 
   #arm(): void {
-    clearTimeout(this.#timer)
+    this.#cancelTimer?.()
     const first = this.#waiting[0]
-    if (first !== undefined)
-      this.#timer = setTimeout(() => this.#fire(), Math.min(Math.max(1, first.atMs - performance.now()), 2 ** 31 - 1))
+    if (first === undefined) return
+    const delayMs = Math.max(1, first.atMs - this.#scheduler.nowMs())
+    this.#cancelTimer = this.#scheduler.after(delayMs, () => this.#fire())
   }
 
   #fire(): void {
-    const nowMs = performance.now()
+    const nowMs = this.#scheduler.nowMs()
     const until = this.#waiting.findIndex(({ atMs }) => atMs > nowMs)
     const due = this.#waiting.splice(0, until < 0 ? this.#waiting.length : until)
     for (const { item } of due) this.#deliver(item)

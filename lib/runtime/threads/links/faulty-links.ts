@@ -15,6 +15,7 @@ import {
   randomLinkDelayMs
 } from '../../actor/index.js'
 import type { Random } from '../../std/index.js'
+import type { Scheduler } from '../clocks/host-timers.js'
 import { DelayQueue } from './delay-queue.js'
 
 export interface FaultyLinkTransport {
@@ -34,14 +35,16 @@ const healthyLink: LinkCondition = {}
 export class FaultyLinks {
   readonly #transport: FaultyLinkTransport
   readonly #random: Random
+  readonly #scheduler: Scheduler
   /** The queues of slow links, by `from>to`. Empty queues are removed. */
   readonly #delayQueues = new Map<string, DelayQueue<Envelope>>()
   /** The supervision messages that wait for a cut to heal, in the order in which they were sent. */
-  readonly #held = new Map<Envelope, NodeJS.Timeout | undefined>()
+  readonly #held = new Map<Envelope, (() => void) | undefined>()
   readonly #duplicates = new WeakSet<Envelope>()
   #links: ReadonlyMap<string, LinkCondition> = new Map()
 
-  constructor(transport: FaultyLinkTransport, random: Random) {
+  constructor(transport: FaultyLinkTransport, random: Random, scheduler: Scheduler) {
+    this.#scheduler = scheduler
     this.#transport = transport
     this.#random = random
   }
@@ -103,7 +106,7 @@ export class FaultyLinks {
 
   close(): void {
     for (const queue of this.#delayQueues.values()) queue.close()
-    for (const timer of this.#held.values()) clearTimeout(timer)
+    for (const cancelExpiry of this.#held.values()) cancelExpiry?.()
   }
 
   #duplicate(envelope: Envelope): Envelope {
@@ -124,7 +127,7 @@ export class FaultyLinks {
       if (!this.#transport.send(envelope) && !this.#duplicates.has(envelope)) this.#transport.onRejected(envelope)
       if (queue.empty && this.#delayQueues.get(linkKey) === queue) this.#delayQueues.delete(linkKey)
       this.#notifyIfHealed()
-    })
+    }, this.#scheduler)
     this.#delayQueues.set(linkKey, queue)
     return queue
   }
@@ -144,12 +147,15 @@ export class FaultyLinks {
     const expires = envelope.kind === 'down' || envelope.kind === 'monitor'
     if (this.#held.size >= heldMax) this.#transport.onLost(envelope)
     else
-      this.#held.set(envelope, expires ? setTimeout(() => void this.#expire(envelope), failureDetectionMs) : undefined)
+      this.#held.set(
+        envelope,
+        expires ? this.#scheduler.after(failureDetectionMs, () => void this.#expire(envelope)) : undefined
+      )
     return true
   }
 
   #release(envelope: Envelope): void {
-    clearTimeout(this.#held.get(envelope))
+    this.#held.get(envelope)?.()
     this.#held.delete(envelope)
     if (!this.#sendSupervision(envelope)) this.#transport.onRejected(envelope)
   }

@@ -6,13 +6,14 @@
 
 import type { Activity, Envelope } from '../../actor/index.js'
 import { seededRandom } from '../../std/index.js'
+import type { Scheduler } from '../clocks/host-timers.js'
 import type { ThreadDirectory } from '../control-protocol.js'
 import { FaultyLinks, type FaultyLinkTransport } from './faulty-links.js'
 import { FlushPolicy } from './flush-policy.js'
 import { Link, type LinkEvents, type LinkSide } from './link.js'
 import { linkConditionsOf, type NetworkFaults, noFaults } from './network-faults.js'
 
-export interface NetworkEvents {
+export interface NetworkEvents extends Scheduler {
   readonly dispatcher: { isRunning(address: string): boolean }
   /** Delivers an envelope that has passed through a faulty link to a receiver in this thread. */
   accept(envelope: Envelope): void
@@ -115,7 +116,11 @@ export class ThreadNetwork implements LinkEvents {
   setFaults(faults: NetworkFaults): void {
     const links = linkConditionsOf(faults)
     this.faults = links.size === 0 ? noFaults : faults
-    this.#faultyLinks ??= new FaultyLinks(this.#createTransport(), seededRandom((this.#seed + this.#ordinal) >>> 0))
+    this.#faultyLinks ??= new FaultyLinks(
+      this.#createTransport(),
+      seededRandom((this.#seed + this.#ordinal) >>> 0),
+      this.#events
+    )
     this.#faultyLinks.set(links)
   }
 

@@ -13,6 +13,7 @@ const client: Actor<ClientProtocol, void, null> = {
   name: 'client',
   init: () => null,
   guarded: true,
+  keepsRealTime: true,
   on: {
     perform: (ctx, _state, flow) => void ctx.run(flow())
   }

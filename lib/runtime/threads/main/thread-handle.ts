@@ -243,6 +243,11 @@ export class ThreadHandle {
     return this.#unlessStuck(thread => thread.inspectActor(address))
   }
 
+  /** Returns an actor that waits for real I/O, or undefined if there is none or the thread does not respond. */
+  awaitingIo(): Promise<string | undefined> {
+    return this.#unlessStuck(thread => thread.awaitingIo())
+  }
+
   async #unlessStuck<V>(call: (thread: ThreadControl) => Promise<V>): Promise<V | undefined> {
     if (this.paused) return undefined
     let timer: NodeJS.Timeout | undefined

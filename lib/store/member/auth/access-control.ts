@@ -32,7 +32,7 @@ export class AccessControl {
   userOf(ctx: ReadonlyContext, { token, commonName }: StoreCaller): string | Rejection {
     if (token === undefined) return commonName ?? ''
     const { stateMachine, tokens } = this.#deps
-    return tokens.userOf(token, ctx.nowMs) ?? (stateMachine.mvcc.auth.isEnabled ? invalidToken() : '')
+    return tokens.userOf(token, ctx.realMs) ?? (stateMachine.mvcc.auth.isEnabled ? invalidToken() : '')
   }
 
   /** Returns the identity under which a request runs. While auth is disabled, every external caller is anonymous. */
@@ -72,7 +72,7 @@ export class AccessControl {
   /** Returns whether the token may come from a login that another member has applied, but this one has not yet. */
   isTokenAhead(ctx: ReadonlyContext, token: string): boolean {
     const { stateMachine, tokens } = this.#deps
-    return tokens.userOf(token, ctx.nowMs) === undefined && indexOfToken(token) > stateMachine.appliedIndex
+    return tokens.userOf(token, ctx.realMs) === undefined && indexOfToken(token) > stateMachine.appliedIndex
   }
 
   #toCaller(user: string): Caller {

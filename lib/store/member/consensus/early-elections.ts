@@ -64,7 +64,7 @@ export class Elections {
   }
 
   campaign(ctx: ReadonlyContext): void {
-    this.#deps.ticker.catchUp(ctx.nowMs)
+    this.#deps.ticker.catchUp(ctx)
     this.#deps.raft.campaign()
   }
 
@@ -72,7 +72,7 @@ export class Elections {
   handlePeerDown(ctx: MemberContext, peer: string): void {
     const { config, raft, ticker } = this.#deps
     const wasLeader = raft.leader === peer
-    ticker.catchUp(ctx.nowMs)
+    ticker.catchUp(ctx)
     raft.peerDown(peer)
     if (!wasLeader) return
     this.history.handleLeaderExit()
@@ -144,7 +144,7 @@ export class Elections {
     const { raft, ticker } = this.#deps
     if (!raft.isLeader) return reject('no leader', 'etcdserver: not leader')
     if (to === ctx.self) return {}
-    ticker.catchUp(ctx.nowMs)
+    ticker.catchUp(ctx)
     const transfer = raft.transferLeadership(to)
     if (!transfer.accepted && transfer.reason === 'is no voter')
       return reject('bad leader transferee', 'etcdserver: bad leader transferee')

@@ -5,11 +5,16 @@
 //
 // A tick that has an effect, such as an election, is only delivered by the timer. After the member was stalled, that
 // tick comes one interval later. So the member first reads its mailbox, where the leader's heartbeats may be waiting.
+//
+// A step of an advance counts only up to the next heartbeat, so a healthy store exchanges one in each step. A member
+// that has missed one sets a short timer, which makes the steps short, and so its election takes the usual time.
 
+import { fineStepMs } from '../../../runtime/actor/index.js'
 import type { Raft } from '../../raft/index.js'
 import type { MemberContext } from '../context.js'
 
-type TickTarget = Pick<Raft, 'tick' | 'idleTicks'>
+type TickTarget = Pick<Raft, 'tick' | 'idleTicks' | 'ticksToHeartbeat'>
+type Clocks = Pick<MemberContext, 'nowMs' | 'skippedMs'>
 
 /** The member wakes at least this often, because the `wake` timer also drives other periodic work. */
 const sleepMsMax = 1_000
@@ -20,44 +25,58 @@ const slackMs = 0.5
  * many ticks.
  */
 const postponedTicksMin = 2
+/** An advance is assumed to continue for this long after a step. */
+const advancePauseMsMax = 1_000
 
 export class Ticker {
   readonly #raft: TickTarget
   readonly #tickMs: number
+  readonly #heartbeatTicks: number
   #lastTickMs: number
+  #skippedMs: number
+  /** When the last step of an advance was noticed. */
+  #lastStepMs = Number.NEGATIVE_INFINITY
+  /** The ticks up to this time come from a step, so they are all delivered, unlike those of a stall. */
+  #owedUntilMs = Number.NEGATIVE_INFINITY
+  #isOverdueTimerSet = false
   /** The time at which the `wake` timer fires, or Infinity if it is not set. */
   #wakeMs = Number.POSITIVE_INFINITY
 
-  constructor(raft: TickTarget, tickMs: number, nowMs: number) {
+  constructor(raft: TickTarget, tickMs: number, heartbeatTicks: number, { nowMs, skippedMs }: Clocks) {
+    this.#heartbeatTicks = heartbeatTicks
+    this.#skippedMs = skippedMs
     this.#raft = raft
     this.#tickMs = tickMs
     this.#lastTickMs = nowMs
   }
 
   /** Delivers the elapsed ticks in which nothing was due. */
-  catchUp(nowMs: number): void {
+  catchUp(clocks: Clocks): void {
+    const nowMs = this.#readClock(clocks)
     const elapsed = Math.floor((nowMs - this.#lastTickMs + slackMs) / this.#tickMs)
     if (elapsed < 1) return
     const { idleTicks } = this.#raft
     const idle = Math.min(elapsed, idleTicks)
     for (let tick = 0; tick < idle; tick++) this.#raft.tick()
-    if (elapsed <= idleTicks + 1) this.#lastTickMs += idle * this.#tickMs
+    if (elapsed <= idleTicks + 1 || this.#owesTick) this.#lastTickMs += idle * this.#tickMs
     else this.#lastTickMs = idle > 0 ? nowMs : nowMs - this.#tickMs // Ticks that were missed in a stall are dropped.
   }
 
   /** Handles the `wake` timer by delivering the tick that is due, if there is one. */
-  tick(nowMs: number): void {
+  tick(clocks: Clocks): void {
     this.#wakeMs = Number.POSITIVE_INFINITY
-    this.catchUp(nowMs)
-    if (nowMs - this.#lastTickMs + slackMs < this.#tickMs || this.#raft.idleTicks > 0) return
-    this.#raft.tick()
-    this.#lastTickMs += this.#tickMs
+    do {
+      this.catchUp(clocks)
+      if (clocks.nowMs - this.#lastTickMs + slackMs < this.#tickMs || this.#raft.idleTicks > 0) return
+      this.#raft.tick()
+      this.#lastTickMs += this.#tickMs
+    } while (this.#owesTick)
   }
 
   /** Handles the `wake` timer by discarding the elapsed time, so that Raft stands still. */
-  skip(nowMs: number): void {
+  skip(clocks: Clocks): void {
     this.#wakeMs = Number.POSITIVE_INFINITY
-    this.#lastTickMs = nowMs
+    this.#lastTickMs = this.#readClock(clocks)
   }
 
   /** Returns the time at which this many more ticks will have elapsed. */
@@ -69,9 +88,33 @@ export class Ticker {
   scheduleWake(ctx: MemberContext, otherWorkMs: number): void {
     const { nowMs } = ctx
     const wakeMs = Math.min(this.timeAfter(this.#raft.idleTicks + 1), otherWorkMs, nowMs + sleepMsMax)
+    this.#scheduleOverdue(ctx, Math.min(wakeMs, this.timeAfter(this.#heartbeatTicks)) - nowMs)
     const isSet = wakeMs > this.#wakeMs - slackMs && wakeMs < this.#wakeMs + postponedTicksMin * this.#tickMs
     if (isSet) return
     this.#wakeMs = wakeMs
     ctx.timer('wake', 'monotonic', Math.max(0, wakeMs - nowMs))
+  }
+
+  get #owesTick(): boolean {
+    return this.timeAfter(1) <= this.#owedUntilMs + slackMs
+  }
+
+  /** Returns the time, after discarding what a step has skipped beyond the next heartbeat. */
+  #readClock({ nowMs, skippedMs }: Clocks): number {
+    const stepMs = skippedMs - this.#skippedMs
+    if (stepMs === 0) return nowMs
+    const ticksMax = this.#raft.ticksToHeartbeat || Math.min(this.#heartbeatTicks, this.#raft.idleTicks + 1)
+    this.#lastTickMs += Math.max(0, Math.min(stepMs, nowMs - this.timeAfter(ticksMax)))
+    this.#owedUntilMs = Math.min(nowMs, this.timeAfter(ticksMax))
+    this.#skippedMs = skippedMs
+    this.#lastStepMs = nowMs
+    return nowMs
+  }
+
+  #scheduleOverdue(ctx: MemberContext, inMs: number): void {
+    const isOverdue = ctx.nowMs - this.#lastStepMs < advancePauseMsMax && this.#raft.ticksToHeartbeat === 0
+    if (isOverdue) ctx.timer('heartbeatOverdue', 'monotonic', Math.min(inMs, fineStepMs))
+    else if (this.#isOverdueTimerSet) ctx.cancel('heartbeatOverdue')
+    this.#isOverdueTimerSet = isOverdue
   }
 }

@@ -43,7 +43,7 @@ export class DiskMonitor {
     const hasDiskReplied = yield* reserve.refill(ctx)
     if ((wasFull || reserve.isDiskFull) && raft.leader !== null && raft.leader !== ctx.self)
       ctx.tell(raft.leader as MemberRef, 'roomFound', { isFull: reserve.isDiskFull })
-    ticker.catchUp(ctx.nowMs)
+    ticker.catchUp(ctx)
     inbox.retryHeld()
     if (reserve.isDiskFull && raft.isLeader) yield* this.#transferLeadership(ctx)
     if (!hasDiskReplied || reserve.isDiskFull) yield* sleep('monotonic', refillRetryMs)
@@ -61,7 +61,7 @@ export class DiskMonitor {
         reason: 'its disk was full',
         causes: [{ type: 'machineFault', machine: machineOf(ctx.self), action: 'fill-disk' }]
       })
-      ticker.catchUp(ctx.nowMs)
+      ticker.catchUp(ctx)
       raft.transferLeadership(voter)
       return
     }

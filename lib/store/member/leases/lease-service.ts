@@ -113,7 +113,7 @@ export class LeaseService {
     return {
       id,
       grantedTtlSeconds: lease.ttlSeconds,
-      remainingTtlSeconds: lessor.remainingSeconds(id, ctx.nowMs),
+      remainingTtlSeconds: lessor.remainingSeconds(id, ctx.realMs),
       keys: keys === true ? [...lease.keys].sort() : [],
       revision
     }

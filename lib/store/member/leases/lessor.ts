@@ -1,5 +1,6 @@
 // The lessor decides when leases expire, like etcd's component of that name. All members agree on which leases exist
-// (lib/store/mvcc), but only the leader tracks their deadlines, on its machine's monotonic clock.
+// (lib/store/mvcc), but only the leader tracks their deadlines, in real time, because the clients that renew are
+// outside the cluster.
 //
 // Unless it is revoked, a lease lasts for its time to live (TTL) from its last grant or renewal. A new leader gives
 // each lease its full TTL, or the time that remained at its last checkpoint. An expired lease is only reported as gone
@@ -58,7 +59,7 @@ export class Lessor {
     return this.#clock !== undefined && this.#deps.raft.isLeader
   }
 
-  /** The time at which `expireAndCheckpoint` next has work, or Infinity if this member tracks no leases. */
+  /** The real time at which `expireAndCheckpoint` next has work, or Infinity if this member tracks no leases. */
   get nextDueMs(): number {
     const clock = this.#clock
     if (clock === undefined) return Number.POSITIVE_INFINITY
@@ -76,7 +77,7 @@ export class Lessor {
     if (this.#promotedTerm === entryTerm && this.#clock !== undefined) return
     const { raft, stateMachine } = this.#deps
     if (!raft.isLeader || entryTerm !== raft.term) return
-    this.#clock = LeaseClock.forNewLeader(stateMachine.mvcc.leases.list(), ctx.nowMs, this.#extensionMs)
+    this.#clock = LeaseClock.forNewLeader(stateMachine.mvcc.leases.list(), ctx.realMs, this.#extensionMs)
     this.#promotedTerm = entryTerm
     if (this.#clock.size > 0) ctx.log('leases taken over', { leases: this.#clock.size, term: entryTerm })
   }
@@ -88,7 +89,7 @@ export class Lessor {
 
   handleApplied(ctx: ReadonlyContext, result: CommandResult): void {
     if (this.#clock === undefined) return
-    if (result.type === 'leaseGrant') this.#clock.grant(result.id, result.ttlSeconds, ctx.nowMs)
+    if (result.type === 'leaseGrant') this.#clock.grant(result.id, result.ttlSeconds, ctx.realMs)
     else if (result.type === 'leaseRevoke') this.#clock.revoke(result.id)
   }
 
@@ -103,7 +104,7 @@ export class Lessor {
     const clock = this.#clock
     assert(clock !== undefined, 'only the primary lessor renews leases')
     if (!mvcc.leases.has(id)) return ctx.reply(reply, { ttlSeconds: 0, revision: mvcc.revision })
-    const ttlSeconds = clock.keepAlive(id, ctx.nowMs)
+    const ttlSeconds = clock.keepAlive(id, ctx.realMs)
     if (ttlSeconds === undefined) return proposals.enqueue({ type: 'leaseRevoke', id }, reply, toExpiredResponse)
     const checkpoint = clock.checkpointOf(id)
     if (checkpoint === 0) return ctx.reply(reply, { ttlSeconds, revision: mvcc.revision })
@@ -116,13 +117,13 @@ export class Lessor {
 
   expireAndCheckpoint(ctx: MemberContext): void {
     this.#revokeExpired(ctx)
-    if (ctx.nowMs >= this.#nextScanMs) this.#nextScanMs = ctx.nowMs + this.#proposeCheckpoints(ctx)
+    if (ctx.realMs >= this.#nextScanMs) this.#nextScanMs = ctx.realMs + this.#proposeCheckpoints(ctx)
   }
 
   #revokeExpired(ctx: MemberContext): void {
     const clock = this.#clock
-    if (clock === undefined || (clock.nextMs ?? Number.POSITIVE_INFINITY) > ctx.nowMs) return
-    const ids = clock.takeExpired(ctx.nowMs, revocationsPerTickMax, revocationRetryMs)
+    if (clock === undefined || (clock.nextMs ?? Number.POSITIVE_INFINITY) > ctx.realMs) return
+    const ids = clock.takeExpired(ctx.realMs, revocationsPerTickMax, revocationRetryMs)
     for (const id of ids) this.#deps.proposals.enqueueInternal({ type: 'leaseRevoke', id })
     ctx.log('leases expired', { leases: ids.length })
   }
@@ -133,7 +134,7 @@ export class Lessor {
     const everyMs = config.leaseCheckpointEveryMs ?? checkpointEveryMsDefault
     const delayMs = Math.min(scanIntervalMs.max, Math.max(scanIntervalMs.min, everyMs / 5))
     if (this.#clock === undefined) return delayMs
-    const checkpoints = this.#clock.takeCheckpoints(ctx.nowMs, everyMs, checkpointsMax)
+    const checkpoints = this.#clock.takeCheckpoints(ctx.realMs, everyMs, checkpointsMax)
     for (const checkpoint of checkpoints) proposals.enqueueInternal({ type: 'leaseCheckpoint', ...checkpoint })
     if (checkpoints.length > 0) ctx.log('leases checkpointed', { leases: checkpoints.length })
     return checkpoints.length === checkpointsMax ? scanIntervalMs.min : delayMs

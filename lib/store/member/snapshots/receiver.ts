@@ -82,7 +82,7 @@ export class SnapshotReceiver {
   }
 
   #deliver(ctx: ReadonlyContext, offer: SnapshotOffer): void {
-    this.#deps.ticker.catchUp(ctx.nowMs)
+    this.#deps.ticker.catchUp(ctx)
     this.#deps.raft.step(offer)
   }
 }

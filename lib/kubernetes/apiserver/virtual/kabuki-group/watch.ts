@@ -41,7 +41,7 @@ export function* watchKabukiApi(call: KabukiApiCall, channel: WatchChannel): Flo
       ? [event('DELETED', { ...before, metadata: { ...before.metadata, resourceVersion: String(revision) } })]
       : []
   }
-  const deadlineMs = ctx.nowMs + options.timeoutMs
+  const deadlineMs = ctx.realMs + options.timeoutMs
   kabukiApiWatches.count++
   try {
     channel.begin()
@@ -60,7 +60,7 @@ export function* watchKabukiApi(call: KabukiApiCall, channel: WatchChannel): Flo
           line('BOOKMARK', accepted.shape === 'object' ? bookmark : partialMetadata(bookmark, accepted.metaVersion))
         )
     }
-    while ((lines.length === 0 || (yield* channel.send(concatBytes(lines)))) && ctx.nowMs < deadlineMs) {
+    while ((lines.length === 0 || (yield* channel.send(concatBytes(lines)))) && ctx.realMs < deadlineMs) {
       yield* sleep('monotonic', pollIntervalMs)
       const { revision, changes = [] } = yield* askMainThread(context, { verb: 'watch', plural, since })
       since = revision

@@ -7,7 +7,15 @@ import type { FoldersProtocol } from '../../../../io/driver-directories/index.js
 import { frameOf, type GrpcCall, type GrpcProtocol, grpcCodes } from '../../../../io/grpc/index.js'
 import type { LocalGrpcProtocol } from '../../../../io/local-grpc/index.js'
 import type { TextFilesProtocol } from '../../../../io/text-files/index.js'
-import { ask, type Flow, type FlowHandle, open, type Ref, sleep } from '../../../../runtime/actor/index.js'
+import {
+  ask,
+  type Flow,
+  type FlowHandle,
+  open,
+  type Ref,
+  sleep,
+  sleepInRealTime
+} from '../../../../runtime/actor/index.js'
 import { setOwn } from '../../../../runtime/std/index.js'
 import type { ClientContext } from '../../../client/index.js'
 import { isProvidedByClaim } from '../../../devices/index.js'
@@ -160,7 +168,7 @@ export class DevicePlugins implements PluginHandler {
     this.#plugins.delete(resource)
     this.#setDevices(resource, new Map([...(this.#pool.devices.get(resource)?.keys() ?? [])].map(id => [id, false])))
     const forget = function* (this: DevicePlugins): Flow<void> {
-      yield* sleep('monotonic', reconnectGraceMs)
+      yield* sleepInRealTime(ctx, reconnectGraceMs)
       if (!this.#plugins.has(resource)) this.#setDevices(resource, new Map())
     }
     this.#expiryFlows.get(resource)?.cancel()

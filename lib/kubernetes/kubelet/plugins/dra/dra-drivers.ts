@@ -5,7 +5,7 @@
 // the last pod on this node that uses it has terminated.
 
 import type { TextFilesProtocol } from '../../../../io/text-files/index.js'
-import { ask, type Flow, type FlowHandle, type Ref, sleep } from '../../../../runtime/actor/index.js'
+import { ask, type Flow, type FlowHandle, type Ref, sleepInRealTime } from '../../../../runtime/actor/index.js'
 import { type ApiClient, resources } from '../../../client/index.js'
 import { isReservedFor, podClaimsOf, resolvePodClaim } from '../../../devices/index.js'
 import type { Pod, ResourceClaim } from '../../../kinds/index.js'
@@ -76,7 +76,7 @@ export class DraDrivers implements PluginHandler {
     this.#endpoints.delete(name)
     this.health.forget(name)
     const wipe = function* (): Flow<void> {
-      yield* sleep('monotonic', wipeDelayMs)
+      yield* sleepInRealTime(ctx, wipeDelayMs)
       yield* client.deleteCollection(resources.resourceSlices, {
         fieldSelector: `spec.driver=${name},spec.nodeName=${node}`
       })

@@ -97,7 +97,7 @@ export class DriverHealth {
       }
       reports.set(key, {
         state,
-        untilMs: ctx.nowMs + (timeoutSeconds > 0 ? timeoutSeconds : defaultTimeoutSeconds) * 1000
+        untilMs: ctx.realMs + (timeoutSeconds > 0 ? timeoutSeconds : defaultTimeoutSeconds) * 1000
       })
       isChanged ||= old?.health !== state.health || old.message !== state.message
     }
@@ -105,7 +105,7 @@ export class DriverHealth {
   }
 
   *#expire(reports: Reports): Flow<void> {
-    for (; ; yield* sleep('monotonic', expiryPollMs)) this.#dropExpired(reports, this.#options.ctx.nowMs)
+    for (; ; yield* sleep('monotonic', expiryPollMs)) this.#dropExpired(reports, this.#options.ctx.realMs)
   }
 
   #dropExpired(reports: Reports, nowMs: number): void {

@@ -1,0 +1,204 @@
+// One advance of the clocks. It lets time pass as the simulator does: it waits until the cluster is idle, and then
+// moves the cluster clock and the monotonic clocks by one step.
+//
+// No thread runs between the last check and the step, so no request that is being served can time out because of it.
+// The cluster may stay busy, or wait for a program outside. Then only the cluster clock moves, and the result says so.
+
+import { setImmediate as nextIteration, setTimeout as sleep } from 'node:timers/promises'
+import type { ThreadHandle } from '../main/thread-handle.js'
+import type { ThreadRegistry } from '../main/thread-registry.js'
+import { type ClusterClock, machineMs } from './cluster-clock.js'
+import { type Step, StepSizer } from './step-size.js'
+import type { IdleThread } from './step-status.js'
+
+export interface AdvanceOptions {
+  /** The longest step. Timers that are due within one step fire together. */
+  readonly stepMs: number
+  /** If set, only the cluster clock moves. */
+  readonly keepsTimeouts: boolean
+  /** The `calmMs` of the result that this advance continues, or 0. */
+  readonly calmMs: number
+}
+
+export interface AdvanceOutcome {
+  readonly stalls: readonly Stall[]
+  readonly calmMs: number
+}
+
+/** A part of an advance in which the monotonic clocks could not move. */
+export interface Stall {
+  readonly reason: 'busy' | 'io'
+  /** The actor that waited for I/O, or the thread that was busy. */
+  readonly name: string
+  readonly ms: number
+}
+
+export interface AdvanceHost {
+  readonly clock: ClusterClock
+  readonly registry: ThreadRegistry
+  /** Whether the main thread is in the middle of a change to the cluster. */
+  isChanging(): boolean
+  onMoved(): void
+}
+
+interface Obstacle {
+  readonly reason: Stall['reason']
+  readonly thread: ThreadHandle | undefined
+}
+
+const pollMs = 1
+/** A step always waits this long for the cluster to become idle. */
+const waitMsMin = 50
+/** The wait for threads that are running or starting. If it expires, later steps wait briefly until one succeeds. */
+const busyWaitMsMax = 2_000
+/**
+ * The total of the longer waits for I/O. A program that never responds would otherwise slow the advance to real time.
+ */
+const ioWaitMsMax = 3_000
+/** Shared memory does not show what a socket or a stand-in's shell is about to do, so I/O must pause for this long. */
+const quietMs = 4
+
+/** Makes the threads fire the timers that have become due, and resolves when all have done so. */
+export async function fireDueTimers(threads: readonly ThreadHandle[]): Promise<void> {
+  await Promise.all(threads.map(handle => handle.unlessPaused(thread => thread.clockMoved())))
+}
+
+export class Advance {
+  readonly #host: AdvanceHost
+  readonly #options: AdvanceOptions
+  readonly #sizer: StepSizer
+  readonly #stalls: Stall[] = []
+  #isStalled = false
+  #ioWaitLeftMs = ioWaitMsMax
+  #portTurns: number | undefined
+
+  constructor(host: AdvanceHost, options: AdvanceOptions) {
+    this.#host = host
+    this.#options = options
+    this.#sizer = new StepSizer(options.stepMs, options.calmMs)
+  }
+
+  /** Resolves when the consequences of the last step have finished. */
+  async run(byMs: number): Promise<AdvanceOutcome> {
+    try {
+      for (let remainingMs = byMs; remainingMs > 0; ) {
+        remainingMs -= await (this.#options.keepsTimeouts
+          ? this.#stepClusterClock(remainingMs)
+          : this.#step(remainingMs))
+        this.#host.onMoved()
+        // At the end, each thread has to work out again when its next timer is due in real time.
+        await fireDueTimers(
+          remainingMs > 0 ? this.#running.filter(handle => this.#mayBeDue(handle)) : this.#host.registry.threads
+        )
+      }
+      await this.#whenIdle(() => undefined)
+      return { stalls: this.#stalls, calmMs: this.#sizer.calmMs }
+    } finally {
+      for (const { stepStatus } of this.#host.registry.threads) stepStatus.isObserved = false
+    }
+  }
+
+  get #running(): readonly ThreadHandle[] {
+    return this.#host.registry.threads.filter(({ paused }) => !paused)
+  }
+
+  get #monotonicMs(): number {
+    return machineMs() + this.#host.clock.skippedMs
+  }
+
+  /** Takes a step, and returns how far the cluster clock has moved. */
+  async #step(remainingMs: number): Promise<number> {
+    let clusterMs = Math.min(remainingMs, this.#options.stepMs)
+    const obstacle = await this.#whenIdle(threads => {
+      const step = this.#sizeStep(remainingMs, threads)
+      clusterMs = step.clusterMs
+      this.#move(step)
+    })
+    if (obstacle === undefined) return clusterMs
+    const name = obstacle.reason === 'io' ? await obstacle.thread?.awaitingIo() : undefined
+    this.#stalls.push({ reason: obstacle.reason, name: name ?? obstacle.thread?.name ?? 'root/main', ms: clusterMs })
+    this.#move({ clusterMs, monotonicMs: 0 })
+    return clusterMs
+  }
+
+  async #stepClusterClock(remainingMs: number): Promise<number> {
+    if (this.#running.some(({ stepStatus }) => stepStatus.isObserved)) await this.#whenIdle(() => undefined)
+    for (const { stepStatus } of this.#running) stepStatus.isObserved ||= true
+    const clusterMs = Math.min(remainingMs, this.#options.stepMs)
+    this.#move({ clusterMs, monotonicMs: 0 })
+    return clusterMs
+  }
+
+  #sizeStep(remainingMs: number, threads: readonly IdleThread[]): Step {
+    const nowMs = this.#monotonicMs
+    return this.#sizer.next(remainingMs, {
+      exactInMs: Math.min(...threads.map(({ exactDueMs }) => exactDueMs)) - nowMs,
+      briefInMs: Math.min(...threads.map(({ briefDueMs }) => briefDueMs)) - nowMs,
+      hasRequests: threads.some(({ hasRequests }) => hasRequests)
+    })
+  }
+
+  #move({ clusterMs, monotonicMs }: Step): void {
+    const { clock } = this.#host
+    clock.set(clock.nowMs() + clusterMs, clock.scale)
+    clock.skip(monotonicMs)
+  }
+
+  #mayBeDue({ stepStatus: { idle } }: ThreadHandle): boolean {
+    return (
+      idle === undefined ||
+      idle.clusterDueMs <= this.#host.clock.nowMs() ||
+      idle.monotonicDueMs <= this.#monotonicMs + pollMs
+    )
+  }
+
+  /**
+   * Calls `act` at a moment when the cluster is idle, and keeps it so meanwhile. Returns the obstacle if it gives up.
+   */
+  async #whenIdle(act: (threads: readonly IdleThread[]) => void): Promise<Obstacle | undefined> {
+    const startMs = performance.now()
+    await nextIteration() // The main thread must serve its own events even if the last step woke no thread.
+    for (;;) {
+      const unobserved = this.#running.filter(({ stepStatus }) => !stepStatus.isObserved)
+      for (const { stepStatus } of unobserved) stepStatus.isObserved = true
+      if (unobserved.length > 0) await Promise.race([fireDueTimers(unobserved), sleep(quietMs)])
+      const waitedMs = performance.now() - startMs
+      const outcome = this.#host.clock.whileHeld(() => this.#actIfIdle(act, waitedMs < waitMsMin))
+      if (outcome === 'not quiet') await sleep(quietMs)
+      else if (outcome !== undefined && waitedMs < this.#waitMsMax(outcome)) await this.#pause(outcome, waitedMs)
+      else {
+        this.#isStalled = outcome !== undefined
+        return outcome
+      }
+    }
+  }
+
+  #waitMsMax({ reason }: Obstacle): number {
+    if (this.#isStalled || this.#options.keepsTimeouts) return reason === 'io' ? quietMs : waitMsMin
+    if (reason === 'busy') return busyWaitMsMax
+    return this.#ioWaitLeftMs > 0 ? Number.POSITIVE_INFINITY : waitMsMin
+  }
+
+  async #pause({ reason }: Obstacle, waitedMs: number): Promise<void> {
+    const startMs = performance.now()
+    await sleep(pollMs)
+    if (reason === 'io' && waitedMs >= waitMsMin) this.#ioWaitLeftMs -= performance.now() - startMs
+  }
+
+  /** Messages are checked after the threads, because a thread may send one and become idle at any moment. */
+  #actIfIdle(act: (threads: readonly IdleThread[]) => void, needsQuiet: boolean): Obstacle | 'not quiet' | undefined {
+    const handles = this.#running
+    const threads = handles.map(({ ending, stepStatus }) => (ending ? undefined : stepStatus.idle))
+    const busy = handles.find((handle, index) => threads[index] === undefined || handle.hasIncoming)
+    if (busy !== undefined || this.#host.isChanging()) return { reason: 'busy', thread: busy }
+    const idle = threads as readonly IdleThread[]
+    const waiting = handles.find((_, index) => idle[index]?.isAwaitingIo)
+    if (waiting !== undefined) return { reason: 'io', thread: waiting }
+    const portTurns = idle.reduce((sum, thread) => sum + thread.portTurns, 0)
+    const isQuiet = portTurns === (this.#portTurns ?? portTurns)
+    this.#portTurns = portTurns
+    if (needsQuiet && !isQuiet) return 'not quiet'
+    act(idle)
+    return undefined
+  }
+}

@@ -1,0 +1,81 @@
+// Decides how far each clock moves in one step of an advance.
+//
+// A step fires all the timers that fall into it at once. That does not harm periodic work, but it would stretch a chain
+// of short waits, such as an election, until a timeout above it expires. So a step ends where such a wait does.
+//
+// In a calm cluster, the monotonic clock only drives renewals and pings that succeed, and those are most of the cost.
+// It then catches up with the cluster clock at growing intervals, and at the end.
+
+import { fineStepMs } from '../../actor/index.js'
+
+/** What the idle cluster waits for. A time is Infinity if there is no such wait. */
+export interface PendingWaits {
+  /**
+   * The time until a slow link or disk delivers. Passing it would make that link or disk slower than its fault says.
+   */
+  readonly exactInMs: number
+  /** The time until a short wait of an actor ends. */
+  readonly briefInMs: number
+  readonly hasRequests: boolean
+}
+
+export interface Step {
+  readonly clusterMs: number
+  readonly monotonicMs: number
+}
+
+/** Some retries never end, so the steps through short waits grow within this range while there are any. */
+const briefStepMs = { min: 5, max: 250 }
+const growth = 1.2
+/** Within this time, every component asks its peers something, and so finds out whether they are silent. */
+const calmAfterMs = 20_000
+/** The monotonic clock lags by at most this share of the calm time, and by at most this many steps. */
+const lagShareMax = 1 / 3
+const lagStepsMax = 60
+
+export class StepSizer {
+  /** For how long no request has been stuck, and no fault has delayed anything. */
+  calmMs: number
+  readonly #stepMs: number
+  #briefStepMs = briefStepMs.min
+  #lagMs = 0
+
+  /** With a `stepMs` above a second, the cluster clock takes no shorter steps, so the monotonic clock may move less. */
+  constructor(stepMs: number, calmMs: number) {
+    this.#stepMs = stepMs
+    this.calmMs = calmMs
+  }
+
+  next(remainingMs: number, waits: PendingWaits): Step {
+    const fullMs = Math.min(this.#stepMs, remainingMs)
+    const limitMs = this.#limitMs(waits)
+    const monotonicMs = Math.min(fullMs, limitMs)
+    const clusterMs = this.#stepMs > fineStepMs ? fullMs : monotonicMs
+    if (waits.hasRequests || Number.isFinite(waits.exactInMs)) {
+      // Catching up would shorten the waits that have begun since.
+      this.#lagMs = 0
+      this.calmMs = 0
+    }
+    if (Number.isFinite(limitMs)) return { clusterMs, monotonicMs }
+    this.calmMs += clusterMs
+    this.#lagMs += clusterMs
+    return { clusterMs, monotonicMs: clusterMs < remainingMs && this.#mayLag ? 0 : this.#takeLag() }
+  }
+
+  #limitMs({ exactInMs, briefInMs, hasRequests }: PendingWaits): number {
+    const briefMs = Math.max(briefInMs, this.#briefStepMs)
+    const grownMs = Math.min(briefStepMs.max, growth * this.#briefStepMs)
+    this.#briefStepMs = Number.isFinite(briefInMs) ? grownMs : briefStepMs.min
+    return Math.max(0, Math.min(exactInMs, briefMs, hasRequests ? fineStepMs : Number.POSITIVE_INFINITY))
+  }
+
+  get #mayLag(): boolean {
+    return this.calmMs > calmAfterMs && this.#lagMs < Math.min(lagShareMax * this.calmMs, lagStepsMax * this.#stepMs)
+  }
+
+  #takeLag(): number {
+    const lagMs = this.#lagMs
+    this.#lagMs = 0
+    return lagMs
+  }
+}
