@@ -1,5 +1,6 @@
 // This module defines trace records, which describe what happened in a cluster, and the trace file format.
 
+export { readClockMs, thinClockRecords } from './clock-records.js'
 export { formatTraceLine, TraceError, TraceReader, traceVersion } from './file-format.js'
 export type {
   Attribution,

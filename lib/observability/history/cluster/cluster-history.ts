@@ -21,6 +21,7 @@ import type {
   VerdictRecord,
   WatchRecord
 } from '../../../runtime/trace/index.js'
+import { ClusterTime } from './cluster-time.js'
 import { RecordedCauses } from './recorded-causes.js'
 import { countUpTo, VersionedMap } from './versioned-map.js'
 
@@ -56,6 +57,8 @@ export class ClusterHistory {
   gaps: GapRecord[] = []
   calls: CallsRecord[] = []
   causes = new RecordedCauses()
+  /** Converts the records' times to the cluster's. It covers the evicted part of the history too. */
+  time = new ClusterTime()
   #byId = new Map<number, MessageRecord>()
   #actors = new VersionedMap<ActorRecord>()
   #details = new VersionedMap<DetailRecord>()
@@ -107,6 +110,7 @@ export class ClusterHistory {
     this.gaps = other.gaps
     this.calls = other.calls
     this.causes = other.causes
+    this.time = other.time
     this.#byId = other.#byId
     this.#actors = other.#actors
     this.#details = other.#details
@@ -135,6 +139,7 @@ export class ClusterHistory {
     this.calls.length = countUpTo(this.calls, us)
     for (const versions of this.#versions) versions.truncate(us)
     this.causes.truncate(us)
+    this.time.truncate(us)
     this.#details.truncate(us)
     this.#detailsSinceUs = Math.min(this.#detailsSinceUs, us)
     this.untilUs = Math.min(this.untilUs, us)
@@ -266,6 +271,7 @@ export class ClusterHistory {
       case 'network':
         return this.#network.set('', record)
       case 'clock':
+        this.time.add(record)
         return this.#clock.set('', record)
       case 'load':
         return this.#loads.set(record.thread, record)

@@ -1,6 +1,7 @@
 // Stores what happened in a cluster, and returns its state at any moment.
 
 export { ClusterHistory, type EventRecord } from './cluster-history.js'
+export { type ClockAdvance, ClusterTime } from './cluster-time.js'
 export { decodeStoreEvent, ObjectRecorder } from './decode-store-events.js'
 export { formatObjectLine } from './format-object-for-trace.js'
 export { tierOf } from './recorded-causes.js'
