@@ -166,3 +166,12 @@ t.test('the stream reader delivers a batch of records only after its end marker 
   t.throws(() => reader.take(`{"what":"nonsense"}\n${markLine('x.3')}`), /line/)
   t.throws(() => new StreamReader().take(`<html>\n${markLine('')}`), /not a trace/)
 })
+
+t.test('every reader gets all clock records, including those of evicted batches', async t => {
+  const clocks: any[] = [1, 2, 3].map(step => ({ what: 'clock', atUs: step, clusterMs: 1000 * step, scale: 1 }))
+  const buffer = new HistoryBuffer({ lengthMax: 1 << 20, ageMsMax: 100, messagesPerSecondMax: 1000 })
+  buffer.add(0, clocks.slice(0, 2))
+  buffer.add(1000, clocks.slice(2))
+  t.strictSame(readBack(buffer.snapshot(10).join('')), clocks)
+  t.strictSame(readBack(buffer.before(buffer.next).join('')), clocks)
+})

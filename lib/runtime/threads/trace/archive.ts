@@ -1,10 +1,11 @@
 // Holds the trace data in the main thread. It keeps the trace memory of all running and recently exited threads, and a
 // log of the state changes of actors, the network and the cluster clock.
 //
-// A new reader always receives the current state of each of these, however long ago it last changed.
+// A new reader always receives the current state of each of these, however long ago it last changed. The clock has
+// its own log, because an advance has thousands of steps, and a reader needs all of them to show the cluster's time.
 
 import type { ActorFacts } from '../../actor/index.js'
-import type { ActorRecord, TraceRecord } from '../../trace/index.js'
+import { type ActorRecord, type ClockRecord, type TraceRecord, thinClockRecords } from '../../trace/index.js'
 import type { ClusterClock } from '../clocks/cluster-clock.js'
 import type { NetworkFaults } from '../links/network-faults.js'
 import { exitedWord, traceMemoryBytes } from './memory-layout.js'
@@ -24,6 +25,8 @@ export interface TraceSetup {
 export interface TraceCursor {
   readonly thread: number
   readonly state: number
+  /** The time of the last clock record that the reader has. */
+  readonly clockUs?: number | undefined
 }
 
 export interface TraceUpdate {
@@ -50,8 +53,9 @@ export class TraceArchive {
   readonly #pausedActors = new Set<string>()
   #states: TraceRecord[] = []
   #compactedCount = 0 // The number of records that were compacted out of `#states`.
-  /** The last compacted record of each actor, the network and the clock. */
+  /** The last compacted record of each actor and of the network. */
   readonly #compactedStates = new Map<string, TraceRecord>()
+  #clocks: ClockRecord[] = []
 
   constructor(nowUs: () => number) {
     this.nowUs = nowUs
@@ -118,20 +122,25 @@ export class TraceArchive {
   }
 
   clock(clock: ClusterClock): void {
-    this.#append({ what: 'clock', atUs: this.nowUs(), clusterMs: clock.nowMs(), scale: clock.scale })
+    // A cursor names a record by its time, so no two records may share one.
+    const atUs = Math.max(this.nowUs(), (this.#clocks.at(-1)?.atUs ?? -1) + 1)
+    this.#clocks.push({ what: 'clock', atUs, clusterMs: clock.nowMs(), scale: clock.scale })
+    this.#clocks = thinClockRecords(this.#clocks)
   }
 
   /** Returns the trace data after a cursor. A cursor of all zeros returns everything. */
-  since({ thread, state }: TraceCursor): TraceUpdate {
+  since({ thread, state, clockUs = -1 }: TraceCursor): TraceUpdate {
     const threads = [...this.#threads.values()].filter(({ ordinal }) => ordinal > thread)
     const old = state < this.#compactedCount ? [...this.#compactedStates.values()] : []
+    const clocks = this.#clocks.slice(this.#clocks.findLastIndex(({ atUs }) => atUs <= clockUs) + 1)
     return {
       nowUs: this.nowUs(),
       threads,
-      states: [...old, ...this.#states.slice(Math.max(0, state - this.#compactedCount))],
+      states: [...clocks, ...old, ...this.#states.slice(Math.max(0, state - this.#compactedCount))],
       progress: {
         thread: Math.max(thread, ...threads.map(({ ordinal }) => ordinal)),
-        state: this.#compactedCount + this.#states.length
+        state: this.#compactedCount + this.#states.length,
+        clockUs: this.#clocks.at(-1)?.atUs
       }
     }
   }

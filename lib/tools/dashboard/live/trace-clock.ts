@@ -1,18 +1,15 @@
 // Computes the current trace time in the dashboard's thread, and converts times on the cluster's clock to trace time.
 
-import type { ClockRecord, TraceRecord } from '../../../runtime/trace/index.js'
+import { type ClockRecord, type TraceRecord, thinClockRecords } from '../../../runtime/trace/index.js'
 
 interface Clocks {
   readonly nowMs: number
   readonly clusterMs: number
 }
 
-const clockChangesMax = 4096
-
 export class TraceClock {
   readonly #clocks: Clocks
-  readonly #changes: ClockRecord[] = []
-  #first: ClockRecord | undefined
+  #changes: ClockRecord[] = []
   #offsetUs: number | undefined
 
   constructor(clocks: Clocks) {
@@ -21,7 +18,7 @@ export class TraceClock {
 
   /** The cluster time at which the trace started. Advancing the cluster's clock later does not change it. */
   get startedMs(): number {
-    const { clusterMs, atUs, scale } = this.#first ?? this.#present
+    const { clusterMs, atUs, scale } = this.#changes[0] ?? this.#present
     return Math.round(clusterMs - (atUs / 1000) * scale)
   }
 
@@ -50,8 +47,7 @@ export class TraceClock {
   /** Applies the clock records, which must be passed in order. */
   update(records: readonly TraceRecord[]): void {
     for (const record of records) if (record.what === 'clock') this.#changes.push(record)
-    this.#first ??= this.#changes[0]
-    this.#changes.splice(0, this.#changes.length - clockChangesMax)
+    this.#changes = thinClockRecords(this.#changes)
   }
 
   get #present(): ClockRecord {

@@ -1,17 +1,20 @@
 // Buffers the last minutes of a cluster's records in batches, for current and future viewers.
 //
 // Older batches are folded into `base`, so `base` followed by all batches gives the full state and the recent past.
-// State is never dropped. Messages may be dropped, and a gap record counts them.
+// State is never dropped. Messages may be dropped, and a gap record counts them. Every reader gets the clock's whole
+// past, because the age of an old state depends on the advances since then.
 //
 // Recorded causes are kept only for the readers that follow the batches. The cluster retains them for longer, so a new
 // reader gets the earlier ones from there, and `causeCountBefore` says where those end.
 
 import {
+  type ClockRecord,
   encodeMessageBatches,
   formatTraceLine,
   type MessageRecord,
   type ObjectRecord,
-  type TraceRecord
+  type TraceRecord,
+  thinClockRecords
 } from '../../../runtime/trace/index.js'
 import { sampleMessages } from './message-sampling.js'
 
@@ -42,6 +45,8 @@ interface Line {
   readonly text: string
   /** Whether later snapshots can omit the line, as for a deleted object. */
   readonly isTransient: boolean
+  /** The line's record, if it is one of the clock. */
+  readonly clock?: ClockRecord
 }
 
 interface Span {
@@ -73,6 +78,8 @@ export class HistoryBuffer {
   readonly #base = new Map<string, string>()
   /** Object versions from before the first batch. They are evicted together with that batch. */
   #earlier: readonly string[] = []
+  /** The clock records of the evicted batches. */
+  #baseClocks: ClockRecord[] = []
   #batches: Batch[] = []
   #evictedSpan: Span | undefined
   #length = 0
@@ -140,6 +147,7 @@ export class HistoryBuffer {
   /** Returns the lines that describe the state before the oldest batch. */
   base(): string[] {
     return (this.#evictedSpan === undefined ? [] : [gapLine(this.#evictedSpan)]).concat(
+      this.#baseClocks.map(formatTraceLine),
       this.#earlier,
       eventsLast(this.#base)
     )
@@ -151,15 +159,17 @@ export class HistoryBuffer {
    */
   snapshot(sinceUs: number): string[] {
     const states = new Map(this.#base)
+    const clocks = this.#baseClocks.map(formatTraceLine)
     const later: string[] = []
     for (const { lines } of this.#batches) {
       for (const line of lines) {
-        if (line.atUs < sinceUs) applyLine(states, line)
+        if (line.clock !== undefined) clocks.push(line.text)
+        else if (line.atUs < sinceUs) applyLine(states, line)
         else later.push(line.text)
       }
     }
     for (const [name, text] of states) if (name.startsWith(eventNamePrefix) && !isWarningLine(text)) states.delete(name)
-    return eventsLast(states).concat(later)
+    return clocks.concat(eventsLast(states), later)
   }
 
   /** Returns the base state and all batches before `next`, without recorded causes. */
@@ -229,6 +239,8 @@ export class HistoryBuffer {
   #foldIntoBase(batch: Batch): void {
     this.#earlier = []
     for (const line of batch.lines) applyLine(this.#base, line)
+    for (const { clock } of batch.lines) if (clock !== undefined) this.#baseClocks.push(clock)
+    this.#baseClocks = thinClockRecords(this.#baseClocks)
     this.#evictedSpan = mergeSpans(this.#evictedSpan, batch)
   }
 }
@@ -289,8 +301,9 @@ function lineOf(record: Exclude<TraceRecord, MessageRecord> | ObjectText): Omit<
     case 'object':
       return { name: objectName(record.key), text, isTransient: record.object === null }
     case 'network':
-    case 'clock':
       return { name: record.what, text, isTransient: false }
+    case 'clock':
+      return { name: '', text, isTransient: true, clock: record }
     default:
       // Load records need not be retained either, because they are sent every second.
       return { name: '', text, isTransient: true }

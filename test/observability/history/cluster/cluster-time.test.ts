@@ -20,7 +20,7 @@ t.test('without clock records, the cluster’s time is the trace’s', async t =
   const { time } = historyOf([])
   t.equal(time.isKnown, false)
   t.equal(time.elapsedUs(5, 105), 100)
-  t.same(time.advances, [])
+  t.strictSame(time.advances, [])
 })
 
 t.test('a duration includes exactly the steps that it spans, in whatever order they arrive', async t => {
@@ -35,16 +35,16 @@ t.test('a duration includes exactly the steps that it spans, in whatever order t
 t.test('steps that follow each other closely are one advance', async t => {
   const history = historyOf([clock(0, 0), ...steps(1e6, 360), ...steps(9e6, 2, 360_000)])
   const first = { sinceUs: 1e6, untilUs: 1_718_000, byUs: 360e6 }
-  t.same(history.time.advances, [first, { sinceUs: 9e6, untilUs: 9_002_000, byUs: 2e6 }])
+  t.strictSame(history.time.advances, [first, { sinceUs: 9e6, untilUs: 9_002_000, byUs: 2e6 }])
   history.truncate(5e6)
-  t.same(history.time.advances, [first])
+  t.strictSame(history.time.advances, [first])
 })
 
 t.test('a faster clock lengthens durations but not latencies, and is no advance', async t => {
   const { time } = historyOf([clock(0, 0), clock(1e6, 0.01, 10)])
   t.equal(time.elapsedUs(0, 2e6), 11e6)
   t.equal(time.latencyUs(1e6, 1_001_000), 1000)
-  t.same(time.advances, [])
+  t.strictSame(time.advances, [])
 })
 
 t.test('setting the clock back changes the time of day, but no duration', async t => {

@@ -351,3 +351,18 @@ t.test('the trace buffers of an idle cluster take less than 10 MB', async t => {
     `the buffers take less than 10 MB (${threadsIdle * traceMemoryBytes} bytes)`
   )
 })
+
+t.test('the steps of a long advance are read once each, and push out no state change', async t => {
+  const { archive } = new TraceFixture()
+  const step = count => archive.clock({ nowMs: () => 1000 * count, scale: 1 })
+  const clocksOf = ({ states }) => states.filter(({ what }) => what === 'clock').map(({ clusterMs }) => clusterMs)
+  archive.started(1, a, 'store', 1)
+  archive.shown(a, { term: 1 }, 2)
+  for (let count = 0; count < 20_000; count++) step(count)
+  const first = archive.since({ thread: 0, state: 0 })
+  t.equal(first.states.filter(({ what }) => what === 'actor').length, 2)
+  t.equal(clocksOf(first)[0], 0, 'the record from before the advance remains')
+  t.ok(clocksOf(first).length < 10_000)
+  step(20_000)
+  t.strictSame(clocksOf(archive.since(first.progress)), [20_000_000])
+})
