@@ -22,6 +22,8 @@ interface Span {
   readonly spanId: string
   readonly startUs: number
   endUs: number
+  /** The time of the last effect on the cluster's clock. */
+  endClusterMs: number
 }
 
 const traceIdLength = 32
@@ -63,22 +65,26 @@ function buildSpans(graph: ReadonlyMap<ChainRecord, GraphStep>, beganMs: number)
       spans.set(next, parent)
     }
   }
-  for (const { parent, endUs } of [...spans.values()].reverse())
-    if (parent !== undefined) parent.endUs = Math.max(parent.endUs, endUs)
+  for (const { parent, endUs, endClusterMs } of [...spans.values()].reverse()) {
+    if (parent === undefined) continue
+    parent.endUs = Math.max(parent.endUs, endUs)
+    parent.endClusterMs = Math.max(parent.endClusterMs, endClusterMs)
+  }
   return spans
 }
 
 function newSpan(step: GraphStep, parent: Span | undefined, beganMs: number): Span {
-  const { atUs, entry } = step.record
+  const { atUs, clusterMs, entry } = step.record
   const hash = hexOf(sha256(`${beganMs} ${atUs} ${entry.type === 'write' ? entry.revision : entry.id}`))
   // An API server may record a write just after another one has recorded its effect.
   const startUs = Math.max(atUs, parent?.startUs ?? 0)
   const traceId = parent?.traceId ?? hash.slice(0, traceIdLength)
-  return { step, parent, traceId, spanId: hash.slice(-spanIdLength), startUs, endUs: startUs }
+  return { step, parent, traceId, spanId: hash.slice(-spanIdLength), startUs, endUs: startUs, endClusterMs: clusterMs }
 }
 
 function encodeSpan(span: Span, spans: ReadonlyMap<ChainRecord, Span>, beganMs: number): object {
-  const { step, parent, traceId, spanId, startUs, endUs } = span
+  const { step, parent, traceId, spanId, startUs, endUs, endClusterMs } = span
+  const clusterDurationMs = Math.round(endClusterMs - step.record.clusterMs)
   const toUnixNano = (us: number): string => `${Math.round(beganMs * 1000 + us)}000`
   const linked = step.causes.slice(1).flatMap(cause => spans.get(cause) ?? [])
   return {
@@ -89,7 +95,7 @@ function encodeSpan(span: Span, spans: ReadonlyMap<ChainRecord, Span>, beganMs: 
     kind: internalKind,
     startTimeUnixNano: toUnixNano(startUs),
     endTimeUnixNano: toUnixNano(endUs),
-    attributes: encodeAttributes(attributesOf(step)),
+    attributes: encodeAttributes({ ...attributesOf(step), 'kabuki.cluster_duration_ms': clusterDurationMs }),
     links: linked.map(cause => ({ traceId: cause.traceId, spanId: cause.spanId }))
   }
 }

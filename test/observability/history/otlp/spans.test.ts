@@ -76,3 +76,10 @@ t.test('a very long chain and a cycle each give one trace', async t => {
   t.hasStrict(formatOtlp(chain, [], beganMs), { traces: 1, spans: 20_000 })
   t.hasStrict(formatOtlp([write(1, 'a', [2]), write(2, 'b', [1])], [], beganMs), { traces: 1, spans: 2 })
 })
+
+t.test('a span keeps its real times, and has its length on the cluster’s clock as an attribute', async t => {
+  const eviction = { ...write(3, 'b', [{ type: 'fault', id: 'f' }]), clusterMs: kill.clusterMs + 350_000 }
+  const [fault] = spansOf([kill, eviction])
+  t.equal(fault.endTimeUnixNano, '1800000000003000000')
+  t.equal(fault.attributes.find(({ key }) => key === 'kabuki.cluster_duration_ms').value.intValue, '350000')
+})
