@@ -23,6 +23,7 @@ import {
 } from './assemble-cluster.js'
 import { type ClusterOptions, describeExternalEtcd, etcdPortsOf } from './cluster-options.js'
 import type { ClusterRuntime } from './cluster-runtime.js'
+import type { BackgroundAdvance } from './control/background-advance.js'
 import type { ClockFollowers } from './control/clock-follower-coordinator.js'
 import { CrashRecord } from './control/crash-record.js'
 import { ActionLog } from './control/dashboard.js'
@@ -76,6 +77,7 @@ export class Cluster implements ControlledCluster {
   baseline: ResetBaseline | undefined
   /** This is set once the dashboard has started a chaos experiment. */
   experiments: ExperimentRunner | undefined
+  backgroundAdvance: BackgroundAdvance | undefined
   /** Set once a program has been offered the cluster's clock. */
   followers: ClockFollowers | undefined
   readonly startedMs = performance.now()

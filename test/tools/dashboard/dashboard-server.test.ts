@@ -150,6 +150,7 @@ t.test("the dashboard checks each request's token, host, origin, method and body
     [home, { headers: { host: '127.0.0.1:7400', origin: 'null' } }, 403, /cross-origin/],
     [home, { method: 'POST' }, 405, /use GET/],
     [`${home}deed`, {}, 405, /use POST/],
+    [`${home}advance/start`, {}, 405, /use POST/],
     [`${home}experiment/start`, {}, 405, /use POST/],
     [`${home}experiment/start`, { method: 'POST', body: Buffer.from('{') }, 400, /must be JSON/],
     [`${home}experiment/start`, { method: 'POST', body: Buffer.alloc(1 << 20) }, 413, /the limit is 768 KiB/],

@@ -12,6 +12,7 @@ import type { ClientIdentity } from '../pki/pki.js'
 import type { NewController } from './add-remove-controllers.js'
 import type { NodeOptions } from './add-remove-nodes.js'
 import type { ClockParams } from './advance-clock.js'
+import type { BackgroundAdvance } from './background-advance.js'
 import type { FollowParams, SkipParams } from './clock-follower-coordinator.js'
 import type { CrashRecord } from './crash-record.js'
 import { openDashboard } from './dashboard.js'
@@ -44,6 +45,7 @@ export interface ControlledCluster extends StatusSource, ProbedCluster, Settling
   readonly ended: Promise<void>
   baseline: ResetBaseline | undefined
   experiments: ExperimentRunner | undefined
+  backgroundAdvance: BackgroundAdvance | undefined
   objects(): Promise<KabukiApiGroup>
   certify(client?: ClientIdentity): Promise<{ readonly cert: string; readonly key: string }>
   programToken(client: ClientIdentity): string
@@ -79,6 +81,10 @@ export async function handleControlRequest(
     case 'startExperiment':
     case 'stopExperiment':
       return handleExperimentRequest(cluster, method, params)
+    case 'advanceProgress':
+    case 'startAdvance':
+    case 'stopAdvance':
+      return handleAdvanceRequest(cluster, method, params)
     case 'targets':
       return (await cluster.faults()).topology({ pods: false, ...(params as Partial<TopologyQuery>) })
     case 'objects':
@@ -144,6 +150,18 @@ async function handleClientRequest(cluster: ControlledCluster, method: string, p
   if (method === 'exec')
     return (await import('./container-exec.js')).execInContainer(cluster, params as ContainerCommand)
   return (await import('./workload-client-relay.js')).performOperations(cluster, params as ClientBatch)
+}
+
+/** Handles the calls of the dashboard's control for the clock. */
+async function handleAdvanceRequest(cluster: ControlledCluster, method: string, params: unknown): Promise<unknown> {
+  const { BackgroundAdvance } = await import('./background-advance.js')
+  cluster.backgroundAdvance ??= new BackgroundAdvance(async params => {
+    if (cluster.isStopping) throw new Error('the cluster is being stopped')
+    return (await moveClock(cluster, params)) as object
+  })
+  if (method === 'startAdvance') cluster.backgroundAdvance.start((params as ClockParams | null)?.advanceMs)
+  if (method === 'stopAdvance') cluster.backgroundAdvance.stop()
+  return cluster.backgroundAdvance.progress
 }
 
 /** The experiment code is loaded when the first experiment starts. */

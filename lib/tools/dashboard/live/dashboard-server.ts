@@ -58,6 +58,9 @@ const contentTypes: Readonly<Record<string, string>> = {
 const controlRoutes: ReadonlyMap<string, { readonly verb: string; readonly method: string }> = new Map([
   ['faults', { verb: 'GET', method: 'faults' }],
   ['inspect', { verb: 'POST', method: 'inspect' }],
+  ['advance', { verb: 'GET', method: 'advanceProgress' }],
+  ['advance/start', { verb: 'POST', method: 'startAdvance' }],
+  ['advance/stop', { verb: 'POST', method: 'stopAdvance' }],
   ['experiment', { verb: 'GET', method: 'experiment' }],
   ['experiment/start', { verb: 'POST', method: 'startExperiment' }],
   ['experiment/stop', { verb: 'POST', method: 'stopExperiment' }]

@@ -1,0 +1,55 @@
+// Advances the clock for the dashboard, one advance at a time. It runs in the main thread, so it takes the same steps
+// as `kabuki clock advance`, and finishes even if the browser tab is closed.
+
+import { advanceClockInSteps, type ClockParams } from './advance-clock.js'
+
+export interface AdvanceProgress {
+  readonly doneMs: number
+  readonly isOver: boolean
+  /** What could not follow the clock. It is known once the advance is over. */
+  readonly warnings: readonly string[]
+  readonly error?: string
+}
+
+type MoveClock = (params: ClockParams) => Promise<{ readonly warnings?: readonly string[] }>
+
+const advanceMsMax = 86_400_000
+
+export class BackgroundAdvance {
+  readonly #moveClock: MoveClock
+  /** The progress of the running advance, or of the last one. */
+  progress: AdvanceProgress = { doneMs: 0, isOver: true, warnings: [] }
+  #isStopping = false
+
+  constructor(moveClock: MoveClock) {
+    this.#moveClock = moveClock
+  }
+
+  /** Throws if the duration is invalid or an advance is running. */
+  start(advanceMs: unknown): void {
+    if (typeof advanceMs !== 'number' || !(advanceMs > 0 && advanceMs <= advanceMsMax))
+      throw new Error(`advanceMs must be a number above 0 and at most ${advanceMsMax}`)
+    if (!this.progress.isOver) throw new Error('the clock is already being advanced: wait until that has finished')
+    this.progress = { doneMs: 0, isOver: false, warnings: [] }
+    this.#isStopping = false
+    void this.#run(advanceMs)
+  }
+
+  /** The advance ends at the time that its current batch of steps reaches. */
+  stop(): void {
+    this.#isStopping = true
+  }
+
+  async #run(advanceMs: number): Promise<void> {
+    const handleProgress = (doneMs: number): boolean => {
+      this.progress = { ...this.progress, doneMs }
+      return !this.#isStopping
+    }
+    try {
+      const { warnings = [] } = await advanceClockInSteps(this.#moveClock, advanceMs, handleProgress)
+      this.progress = { ...this.progress, isOver: true, warnings }
+    } catch (error) {
+      this.progress = { ...this.progress, isOver: true, error: (error as Error).message }
+    }
+  }
+}
