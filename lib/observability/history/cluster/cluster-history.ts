@@ -8,7 +8,6 @@ import type {
   ActionRecord,
   ActorRecord,
   CallsRecord,
-  ClockRecord,
   DetailRecord,
   GapRecord,
   LoadRecord,
@@ -65,7 +64,6 @@ export class ClusterHistory {
   #detailsSinceUs = 0
   #objects = new VersionedMap<ObjectRecord>()
   #network = new VersionedMap<NetworkRecord>()
-  #clock = new VersionedMap<ClockRecord>()
   #loads = new VersionedMap<LoadRecord>()
   /**
    * Subsets of `messages`: those with a long flight time, Raft vote messages, and those that open, feed or close a
@@ -117,7 +115,6 @@ export class ClusterHistory {
     this.#detailsSinceUs = other.#detailsSinceUs
     this.#objects = other.#objects
     this.#network = other.#network
-    this.#clock = other.#clock
     this.#loads = other.#loads
     this.#slowMessages = other.#slowMessages
     this.#votes = other.#votes
@@ -235,10 +232,6 @@ export class ClusterHistory {
     return this.#network.at('', us) ?? { what: 'network', atUs: 0, cuts: [], slowMs: {} }
   }
 
-  clockAt(us: number): ClockRecord | undefined {
-    return this.#clock.at('', us)
-  }
-
   /** Returns each thread's latest load report at this time. */
   loadsAt(us: number): LoadRecord[] {
     return this.#loads.allAt(us)
@@ -249,7 +242,7 @@ export class ClusterHistory {
   }
 
   get #versions(): readonly VersionedMap<{ readonly atUs: number }>[] {
-    return [this.#actors, this.#objects, this.#network, this.#clock, this.#loads]
+    return [this.#actors, this.#objects, this.#network, this.#loads]
   }
 
   #addRecord(record: TraceRecord): void {
@@ -271,8 +264,7 @@ export class ClusterHistory {
       case 'network':
         return this.#network.set('', record)
       case 'clock':
-        this.time.add(record)
-        return this.#clock.set('', record)
+        return this.time.add(record)
       case 'load':
         return this.#loads.set(record.thread, record)
       case 'history':
@@ -324,7 +316,7 @@ export class ClusterHistory {
     this.calls.splice(0, countUpTo(this.calls, us - 1))
     this.#actors.compact(us, ({ state, thread, address }) => state === 'down' && thread !== address)
     this.#objects.compact(us, ({ object }) => object === null)
-    for (const versions of [this.#network, this.#clock, this.#loads] as readonly VersionedMap<{
+    for (const versions of [this.#network, this.#loads] as readonly VersionedMap<{
       readonly atUs: number
     }>[])
       versions.compact(us, () => false)

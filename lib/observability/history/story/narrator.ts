@@ -3,10 +3,11 @@
 
 import { formatCount } from '../../../runtime/std/index.js'
 import type { ActionRecord, NoteRecord } from '../../../runtime/trace/index.js'
+import type { ClusterTime } from '../cluster/index.js'
 import { isRemovalReason } from './leaders.js'
 import { describeNetworkChange, findPartitions } from './network-sentences.js'
 import type { ActorStoryEvent, StoryEvent } from './notable-changes.js'
-import { type ElapsedTime, elapsedSince, type Sentence, SentenceCollector } from './sentence-merging.js'
+import { type ElapsedTime, type Sentence, SentenceCollector } from './sentence-merging.js'
 import { describeActor, formatDurationUs, formatNameList, machineOf } from './wording.js'
 import { WorkloadNarrator } from './workload-sentences.js'
 
@@ -38,7 +39,8 @@ export type FindHealthyTime = (fromUs: number, untilUs: number) => number | unde
 
 export class Narrator {
   readonly #findHealthyTime: FindHealthyTime
-  readonly #sentences = new SentenceCollector()
+  readonly #time: ClusterTime
+  readonly #sentences: SentenceCollector
   readonly #workloads: WorkloadNarrator
   /** The key is an actor's address, or the name of a machine that is cut off. */
   readonly #outages = new Map<string, Outage>()
@@ -65,7 +67,9 @@ export class Narrator {
   /** The reason for the latest failure to start. It is stored so that the actor's exit does not report it again. */
   #startFailureReason: string | undefined
 
-  constructor(findHealthyTime: FindHealthyTime, isCausedByFault: (event: StoryEvent) => boolean) {
+  constructor(time: ClusterTime, findHealthyTime: FindHealthyTime, isCausedByFault: (event: StoryEvent) => boolean) {
+    this.#time = time
+    this.#sentences = new SentenceCollector(time)
     this.#findHealthyTime = findHealthyTime
     this.#workloads = new WorkloadNarrator(this.#sentences, eviction =>
       isCausedByFault(eviction) ? this.#outageOf(`${eviction.node}/kubelet`) : undefined
@@ -279,7 +283,8 @@ export class Narrator {
       for (const [component, leader] of this.#leaders) if (leader === address) this.#clearLeaderOutage(component, atUs)
     if (what === 'resumed' && this.#isCausedByAction(address, atUs)) return
     const machine = machineOf(address)
-    const elapsed = outage === undefined ? {} : elapsedSince(atUs, outage.atUs, `it ${outage.description}`)
+    const elapsed =
+      outage === undefined ? {} : this.#sentences.elapsedSince(atUs, outage.atUs, `it ${outage.description}`)
     const options = {
       atUs,
       tone: 'plain',
@@ -311,14 +316,15 @@ export class Narrator {
   #handleNewLeader({ atUs, address, actor, term }: EventOfKind<'leads'>): void {
     const before = this.#leaders.get(actor)
     const leaderOutage = this.#leaderOutages.get(actor)
-    const wentSilent = actor === 'store' && before !== undefined && atUs - this.#leaderSilentUs <= mergeWindowUs
+    const wentSilent = actor === 'store' && before !== undefined && this.#wentSilentJustBefore(atUs)
     const cause = leaderOutage ?? (wentSilent ? { atUs: this.#leaderSilentUs, description: 'went silent' } : undefined)
     this.#extendIncident(atUs)
     this.#leaders.set(actor, address)
     this.#leaderOutages.delete(actor)
     this.#resolveProblem(`leader ${actor}`, atUs)
     const who = before === address ? 'it' : 'its predecessor'
-    const elapsed = cause === undefined ? {} : elapsedSince(atUs, cause.atUs, `${who} ${cause.description}`)
+    const elapsed =
+      cause === undefined ? {} : this.#sentences.elapsedSince(atUs, cause.atUs, `${who} ${cause.description}`)
     const again = before === address ? ' again' : ''
     this.#sentences.add({ atUs, tone: 'lead', subject: address, ...elapsed }, address, () =>
       actor === 'store'
@@ -330,6 +336,10 @@ export class Narrator {
     if (actor !== 'store') return
     this.#awaitsWrite = before === undefined && term <= 1 ? 'first' : leaderOutage
     this.#leaderSilentUs = Number.NEGATIVE_INFINITY
+  }
+
+  #wentSilentJustBefore(atUs: number): boolean {
+    return this.#time.latencyUs(this.#leaderSilentUs, atUs) <= mergeWindowUs
   }
 
   /** A leader that is paused or cut off does not notice that it has been replaced. */
@@ -379,8 +389,9 @@ export class Narrator {
   #handleLeaderLost({ atUs, address, wasLeader }: EventOfKind<'orphaned'>): void {
     if (wasLeader) return this.#handleStepDown(atUs, address)
     const outage = this.#leaderOutages.get('store')
-    if (outage === undefined && atUs - this.#leaderSilentUs > mergeWindowUs) this.#leaderSilentUs = atUs
-    const elapsed = outage === undefined ? {} : elapsedSince(atUs, outage.atUs, `it ${outage.description}`)
+    if (outage === undefined && !this.#wentSilentJustBefore(atUs)) this.#leaderSilentUs = atUs
+    const elapsed =
+      outage === undefined ? {} : this.#sentences.elapsedSince(atUs, outage.atUs, `it ${outage.description}`)
     this.#sentences.add(
       { atUs, tone: 'soft', subject: address, ...elapsed, mergeKey: 'orphaned', mergeWindowUs: immediateEffectUs },
       address,
@@ -392,7 +403,8 @@ export class Narrator {
   /** Reports that a leader stepped down, which it does when no majority responds to it (Raft thesis, section 6.2). */
   #handleStepDown(atUs: number, address: string): void {
     const outage = this.#outageOf(address)
-    const elapsed = outage === undefined ? {} : elapsedSince(atUs, outage.atUs, `it ${outage.description}`)
+    const elapsed =
+      outage === undefined ? {} : this.#sentences.elapsedSince(atUs, outage.atUs, `it ${outage.description}`)
     if (!this.#leaderOutages.has('store') && this.#leaders.get('store') === address)
       this.#leaderOutages.set('store', { atUs, description: 'stepped down' })
     this.#reportedLosses.add(address)
@@ -410,7 +422,7 @@ export class Narrator {
       'plain',
       '',
       'The store accepts writes again',
-      elapsedSince(atUs, since.atUs, `its leader ${since.description}`)
+      this.#sentences.elapsedSince(atUs, since.atUs, `its leader ${since.description}`)
     )
   }
 
@@ -425,7 +437,8 @@ export class Narrator {
       : isReady
         ? verb('is Ready again', 'are Ready again')
         : verb('is NotReady', 'are NotReady')
-    const elapsed = outage === undefined || isReady ? {} : elapsedSince(atUs, outage.atUs, `it ${outage.description}`)
+    const elapsed =
+      outage === undefined || isReady ? {} : this.#sentences.elapsedSince(atUs, outage.atUs, `it ${outage.description}`)
     const tone = isReady ? 'plain' : 'wrong'
     this.#sentences.add(
       { atUs, tone, subject: name, ...elapsed, mergeKey: `node ${isNew} ${isReady}`, mergeWindowUs: mergeWindowUs },
@@ -493,7 +506,7 @@ export class Narrator {
    * Closes the incident once the cluster is healthy. The recovery is reported only if the incident had consequences.
    */
   #closeIncidentIfSettled(us: number): void {
-    if (this.#incidentEndUs === undefined || us - this.#incidentEndUs < settleUs) return
+    if (this.#incidentEndUs === undefined || this.#time.latencyUs(this.#incidentEndUs, us) < settleUs) return
     const healthyUs =
       this.#consequences === 0 ? this.#incidentEndUs : this.#findHealthyTime(this.#incidentEndUs, us - 1)
     if (healthyUs === undefined) {
@@ -502,7 +515,7 @@ export class Narrator {
     }
     const elapsed = {
       sinceUs: this.#incidentStartUs,
-      after: `after ${formatDurationUs(healthyUs - this.#incidentStartUs)}`
+      after: `after ${formatDurationUs(this.#time.elapsedUs(this.#incidentStartUs, healthyUs))}`
     }
     if (this.#consequences > 0)
       this.#addSentence({ atUs: healthyUs }, 'good', '', 'Everything is healthy again', elapsed)

@@ -1,5 +1,6 @@
 // Collects sentences in time order, and merges similar events that happen together into one sentence.
 
+import type { ClusterTime } from '../cluster/index.js'
 import type { StoryEvent } from './notable-changes.js'
 import { formatDurationUs } from './wording.js'
 
@@ -31,15 +32,6 @@ export interface ElapsedTime {
   readonly sinceUs: number
 }
 
-/**
- * Describes an elapsed time, such as "6 ms after it died". The text is empty if the two times are equal, because times
- * from before the recording started are only accurate to a second.
- */
-export const elapsedSince = (atUs: number, sinceUs: number, cause: string): ElapsedTime => ({
-  sinceUs,
-  after: atUs > sinceUs ? `${formatDurationUs(atUs - sinceUs)} after ${cause}` : ''
-})
-
 export interface SentenceOptions extends Partial<ElapsedTime> {
   readonly atUs: number
   readonly tone: Sentence['tone']
@@ -66,6 +58,20 @@ export class SentenceCollector {
   event: StoryEvent | undefined
   readonly #drafts: Draft[] = []
   readonly #draftsByMergeKey = new Map<string, Draft>()
+  readonly #time: ClusterTime
+
+  constructor(time: ClusterTime) {
+    this.#time = time
+  }
+
+  /**
+   * Describes an elapsed time on the cluster's clock, such as "6 ms after it died". The text is empty if the two times
+   * are equal, because times from before the recording started are only accurate to a second.
+   */
+  elapsedSince(atUs: number, sinceUs: number, cause: string): ElapsedTime {
+    const elapsedUs = this.#time.elapsedUs(sinceUs, atUs)
+    return { sinceUs, after: atUs > sinceUs ? `${formatDurationUs(elapsedUs)} after ${cause}` : '' }
+  }
 
   /**
    * Adds an event about the subject `name`. `text` is called later, with the names from all the events that were
@@ -74,7 +80,7 @@ export class SentenceCollector {
   add(options: SentenceOptions, name: string, text: Draft['text']): void {
     const { mergeKey, atUs, mergeWindowUs = 0 } = options
     const open = mergeKey === undefined ? undefined : this.#draftsByMergeKey.get(mergeKey)
-    if (open !== undefined && atUs - open.lastUs <= mergeWindowUs) {
+    if (open !== undefined && this.#time.latencyUs(open.lastUs, atUs) <= mergeWindowUs) {
       open.lastUs = atUs
       open.count++
       open.names.add(name)

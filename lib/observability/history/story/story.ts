@@ -44,6 +44,7 @@ export class Story {
   add(records: readonly TraceRecord[]): void {
     for (const record of records) {
       if (record.what === 'message' && this.#awaitingWriteSinceUs === undefined) continue
+      if (record.what === 'clock') this.#cachedSentences = undefined
       if (this.#awaitsHealth && (record.what === 'actor' || record.what === 'object')) this.#cachedSentences = undefined
       if (
         record.what === 'object' &&
@@ -90,6 +91,7 @@ export class Story {
     const narrator = narrate(
       this.events(),
       new Narrator(
+        this.#history.time,
         (fromUs, untilUs) => this.#findHealthyTime(fromUs, untilUs),
         event => this.stepsBehind(event).some(({ type }) => type === 'fault')
       )

@@ -25,7 +25,7 @@ export function explainObjectAt(history: ClusterHistory, key: string, us: number
   // A watcher can see a version a moment before the API server records its write.
   const writtenUs = history.causes.at().write(versions.at(-1)?.revision ?? 0)?.atUs ?? us
   const causes = history.causes.at(Math.max(us, writtenUs))
-  const options = { components: componentsAt(history, us), nowMs: clusterMsAt(history, us) }
+  const options = { components: componentsAt(history, us), nowMs: history.time.msAt(us) }
   const explanation = explain(causes, historyNameOf(object), options)
   const note = explanation.steps.length > 0 ? '' : describeAbsence(history, 'The record has no change of this object.')
   return answerOf(explanation, note)
@@ -52,8 +52,3 @@ const describeAbsence = ({ causes }: ClusterHistory, text: string): string =>
   causes.records.length > 0
     ? text
     : 'This trace has no causes: it is not from a cluster, or a release before 0.7.0 wrote it.'
-
-function clusterMsAt(history: ClusterHistory, us: number): number {
-  const clock = history.clockAt(us)
-  return clock === undefined ? 0 : clock.clusterMs + ((us - clock.atUs) / 1000) * clock.scale
-}

@@ -10,8 +10,12 @@ export function formatDurationUs(us: number): string {
   if (us < secondUs) return us < 10_000 ? `${formatOneDecimal(us / 1000)} ms` : `${Math.round(us / 1000)} ms`
   if (us < 60 * secondUs) return `${formatOneDecimal(us / secondUs)} s`
   const seconds = Math.round(us / secondUs)
+  if (seconds >= 3600) return formatHours(Math.round(seconds / 60))
   return seconds % 60 === 0 ? `${seconds / 60} min` : `${Math.floor(seconds / 60)} min ${seconds % 60} s`
 }
+
+const formatHours = (minutes: number): string =>
+  minutes % 60 === 0 ? `${minutes / 60} h` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`
 
 const formatOneDecimal = (value: number): string => value.toFixed(1).replace('.0', '')
 

@@ -3,7 +3,7 @@
 import { formatCount } from '../../../runtime/std/index.js'
 import type { Outage } from './narrator.js'
 import type { PodStoryEvent, WorkloadStoryEvent } from './notable-changes.js'
-import { type ElapsedTime, elapsedSince, type SentenceCollector } from './sentence-merging.js'
+import type { ElapsedTime, SentenceCollector } from './sentence-merging.js'
 import { formatNameList } from './wording.js'
 
 const mergeWindowUs = 2_000_000
@@ -109,8 +109,8 @@ export class WorkloadNarrator {
       kind === 'Pod' ? `Pod ${name} is ready` : kind === 'Job' ? `Job ${name} is complete` : `${name} has ${all}`
     const elapsed =
       pending.isPodLoss && eviction?.outage !== undefined
-        ? elapsedSince(atUs, eviction.outage.atUs, `${eviction.node} ${eviction.outage.description}`)
-        : elapsedSince(atUs, pending.atUs, pending.cause)
+        ? this.#sentences.elapsedSince(atUs, eviction.outage.atUs, `${eviction.node} ${eviction.outage.description}`)
+        : this.#sentences.elapsedSince(atUs, pending.atUs, pending.cause)
     addSentence('good', () => (pending.isPodLoss ? `${text} again` : text), elapsed)
   }
 

@@ -2,6 +2,7 @@
 // `web`.
 
 export type { Problem } from '../../../kubernetes/health/index.js'
+export { eventsWithAdvances, TimelineAxis, withAdvances } from './clock-advances.js'
 export { compareNatural, formatMoment } from './formatting.js'
 export { buildLoadCharts, type Chart, type ChartMarker, formatChartValue } from './load/load-charts.js'
 export {

@@ -40,10 +40,11 @@ function outcomeOf(record: CallsRecord): CallOutcome {
 /** Returns an SVG path for each outcome, in a 1 by 1 coordinate space and in the order of drawing. */
 export function callPaths(
   records: readonly CallsRecord[],
-  { fromUs, toUs }: TimeWindow
+  { fromUs, toUs }: TimeWindow,
+  placeOf = (us: number): number => us
 ): Readonly<Record<CallOutcome, string>> {
   const paths = { succeeded: '', partly: '', failed: '' }
-  const positionOf = (us: number): number => Math.max(0, Math.min(1, (us - fromUs) / (toUs - fromUs)))
+  const positionOf = (us: number): number => Math.max(0, Math.min(1, (placeOf(us) - fromUs) / (toUs - fromUs)))
   for (const record of records) {
     if (record.untilUs <= fromUs || record.sinceUs > toUs) continue
     const outcome = outcomeOf(record)

@@ -33,16 +33,17 @@ export type TimelineMark = 'broken' | 'harm' | 'wrong' | 'lead' | 'good'
 const heights: Readonly<Record<TimelineMark, number>> = { broken: 1, harm: 1, lead: 0.75, wrong: 0.5, good: 0.5 }
 const marksMax = 600 // The limit for each kind of mark, which is about as many as fit on a screen.
 
-/** Returns an SVG path for each kind of mark, in a 1 by 1 coordinate space. */
+/** Returns an SVG path for each kind of mark, in a 1 by 1 coordinate space. `placeOf` folds the window. */
 export function markPaths(
   sentences: readonly Sentence[],
-  { fromUs, toUs }: TimeWindow
+  { fromUs, toUs }: TimeWindow,
+  placeOf = (us: number): number => us
 ): Readonly<Record<TimelineMark, string>> {
   const paths: Record<TimelineMark, string> = { good: '', wrong: '', harm: '', lead: '', broken: '' }
   const last: Partial<Record<TimelineMark, number>> = {}
   for (const { atUs, tone } of sentences) {
     if (tone === 'plain' || tone === 'soft' || atUs < fromUs || atUs > toUs) continue
-    const position = Math.round(((atUs - fromUs) / (toUs - fromUs || 1)) * marksMax)
+    const position = Math.round(((placeOf(atUs) - fromUs) / (toUs - fromUs || 1)) * marksMax)
     if (last[tone] === position) continue
     last[tone] = position
     paths[tone] += `M${(position / marksMax).toFixed(4)} 1v-${heights[tone]}`

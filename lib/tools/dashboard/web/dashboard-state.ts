@@ -5,13 +5,19 @@
 // own `TimeDriver`.
 
 import { computed, type ReadonlySignal, type Signal, signal } from '@preact/signals'
-import { ClusterHistory } from '../../../observability/history/cluster/index.js'
-import { isRuntimeMessage, type Sentence, Story, type WhyAnswer } from '../../../observability/history/story/index.js'
+import { type ClockAdvance, ClusterHistory } from '../../../observability/history/cluster/index.js'
+import {
+  formatDurationUs,
+  isRuntimeMessage,
+  type Sentence,
+  Story,
+  type WhyAnswer
+} from '../../../observability/history/story/index.js'
 import type { Action } from '../actions/index.js'
-import { findAdjacentSentence } from '../views/index.js'
-import { traceStartMs } from './format-time.js'
+import { findAdjacentSentence, withAdvances } from '../views/index.js'
+import { displayedHistory, traceStartMs } from './format-time.js'
 import { tourProgress } from './tour-state.js'
-import type { DashboardSource } from './trace-source.js'
+import type { AdvanceResult, DashboardSource } from './trace-source.js'
 
 export interface Selection {
   readonly what: 'machine' | 'actor' | 'object' | 'message'
@@ -23,6 +29,12 @@ export interface Selection {
 export type Question =
   | { readonly key: string; readonly title: string; readonly pinnedUs?: number | undefined }
   | { readonly sentence: Sentence }
+
+export interface RunningAdvance {
+  readonly byMs: number
+  readonly doneMs: number
+  readonly isStopping: boolean
+}
 
 export interface Notice {
   readonly text: string
@@ -48,6 +60,21 @@ const frameMsMax = 100 // The time per frame is capped, so that a tab that was h
 const lookAheadUs = 50_000
 const lookAheadUsMin = 2000
 const resumeSpeedMin = 0.05
+
+const simulatedAdvance = (sinceUs: number, untilUs: number): ClockAdvance => ({
+  sinceUs,
+  untilUs,
+  byUs: untilUs - sinceUs + 1
+})
+
+/** Warnings count as errors, so that they stay until the user has read them. */
+const describeAdvanceResult = ({ doneMs, warnings }: AdvanceResult): Notice => ({
+  text: [
+    `The clock has advanced by ${formatDurationUs(doneMs * 1000)}.`,
+    ...warnings.map(text => `Warning: ${text}`)
+  ].join('\n'),
+  isError: warnings.length > 0
+})
 
 export class DashboardState {
   readonly history = new ClusterHistory()
@@ -95,6 +122,10 @@ export class DashboardState {
   readonly lagMs: Signal<number | undefined> = signal(undefined)
   /** Setting this replaces the current source with another one. */
   readonly nextSource: Signal<DashboardSource | undefined> = signal(undefined)
+  /** The advance of the clock that this page has started, until it is over. */
+  readonly runningAdvance: Signal<RunningAdvance | undefined> = signal(undefined)
+  /** The periods that the user had a simulation run through. Its clock takes no steps, so they leave no records. */
+  #simulatedAdvances: readonly ClockAdvance[] = []
   #isRedrawScheduled = false
   #followSpeed = 1 // The speed at which the dashboard last followed the present.
   #requestedUntilUs = 0 // The time up to which the simulation was last asked to run.
@@ -112,6 +143,7 @@ export class DashboardState {
   }
 
   start(): void {
+    displayedHistory.value = this.history
     if (this.source.linkTo !== undefined) this.#linkTimer = setInterval(() => this.#updateUrl(), urlUpdateMs)
     this.source.start({
       records: received => {
@@ -167,6 +199,9 @@ export class DashboardState {
   #rewind(us: number): void {
     this.history.truncate(us)
     this.story.truncate(us)
+    this.#simulatedAdvances = this.#simulatedAdvances
+      .filter(({ sinceUs }) => sinceUs < us)
+      .map(({ sinceUs, untilUs }) => simulatedAdvance(sinceUs, Math.min(untilUs, us)))
     const question = this.question.value
     const askedUs = question !== undefined && 'sentence' in question ? question.sentence.atUs : question?.pinnedUs
     if (askedUs !== undefined && askedUs > us) this.question.value = undefined
@@ -185,6 +220,17 @@ export class DashboardState {
     cancelAnimationFrame(this.#frame)
     clearInterval(this.#linkTimer)
     this.source.stop?.()
+  }
+
+  /** The advances of the clock that the retained history reaches. */
+  get advances(): readonly ClockAdvance[] {
+    const all = this.source.timeControl === undefined ? this.history.time.advances : this.#simulatedAdvances
+    return all.filter(({ untilUs }) => untilUs >= this.history.sinceUs)
+  }
+
+  /** Returns the sentences of the event list. */
+  sentences(): readonly Sentence[] {
+    return withAdvances(this.story.sentences(), this.advances)
   }
 
   showView(view: string): void {
@@ -238,7 +284,7 @@ export class DashboardState {
 
   /** Moves to the next or previous event. */
   step(direction: 1 | -1): void {
-    const next = findAdjacentSentence(this.story.sentences(), this.displayedUs.value, direction)
+    const next = findAdjacentSentence(this.sentences(), this.displayedUs.value, direction)
     if (next !== undefined) this.seekTo(next.atUs, next.sinceUs)
     else if (direction > 0) this.follow()
   }
@@ -317,6 +363,45 @@ export class DashboardState {
     })
     this.#pendingActions = done
     return done
+  }
+
+  /** Lets time pass. As with any action, a simulation continues from the displayed time. */
+  async advanceClock(byMs: number): Promise<void> {
+    const { source, runningAdvance } = this
+    if (source.advanceClock === undefined || runningAdvance.value !== undefined) return
+    const heldUs = this.playheadUs.value
+    const fromUs = heldUs ?? this.history.untilUs
+    this.follow()
+    if (heldUs !== undefined) source.timeControl?.continueFrom(heldUs)
+    this.notice.value = undefined
+    runningAdvance.value = { byMs, doneMs: 0, isStopping: false }
+    try {
+      const result = await source.advanceClock(byMs, doneMs => {
+        const isStopping = runningAdvance.value?.isStopping === true
+        runningAdvance.value = { byMs, doneMs, isStopping }
+        return !isStopping
+      })
+      this.notice.value ??= describeAdvanceResult(result)
+      if (source.timeControl !== undefined) this.#finishSimulatedAdvance(fromUs, fromUs + result.doneMs * 1000)
+    } catch (error) {
+      this.notice.value = { text: `The clock stopped advancing: ${(error as Error).message}`, isError: true }
+    } finally {
+      runningAdvance.value = undefined
+    }
+  }
+
+  stopAdvance(): void {
+    const running = this.runningAdvance.value
+    if (running !== undefined) this.runningAdvance.value = { ...running, isStopping: true }
+  }
+
+  #finishSimulatedAdvance(fromUs: number, toUs: number): void {
+    // The user may have rewound the run meanwhile.
+    const untilUs = Math.min(toUs, this.history.untilUs)
+    if (untilUs > fromUs) this.#simulatedAdvances = [...this.#simulatedAdvances, simulatedAdvance(fromUs + 1, untilUs)]
+    this.#scheduleRedraw()
+    const speed = this.speed.value
+    if (this.playheadUs.value === undefined && speed > 0) this.setSpeed(Math.max(resumeSpeedMin, speed))
   }
 
   async #runAction(action: Action): Promise<Notice> {

@@ -14,7 +14,7 @@ const collapsedLines = 5
 export function Story({ dashboard }: { readonly dashboard: DashboardState }) {
   const sentences = useThrottled(
     () => dashboard.historyVersion.value,
-    () => dashboard.story.sentences()
+    () => dashboard.sentences()
   ).value
   const current = currentSentenceIndex(sentences, dashboard.displayedUs.value)
   const first = Math.max(0, Math.min(current - renderedMax / 2, sentences.length - renderedMax))

@@ -1,23 +1,43 @@
-// Formats a moment: as the local time of day for a real cluster, and as the time since the start for a simulation.
+// Formats trace times as the cluster experienced them. A moment is the local time of day on the clock of a real
+// cluster, and the time since the start in a simulation.
+//
+// Views compute in trace time, and pass both ends of a period to this file. Subtracting them would miss an advance.
 
 import { signal } from '@preact/signals'
+import { ClusterHistory } from '../../../observability/history/cluster/index.js'
+import { formatDurationUs } from '../../../observability/history/story/index.js'
 import type { TraceHeader } from '../../../runtime/trace/index.js'
 import { formatMoment } from '../views/index.js'
 
 /** The start of the displayed trace in milliseconds since 1970, or undefined if it uses simulated time. */
 export const traceStartMs = signal<number | undefined>(undefined)
 
+/** The history whose clock the displayed times follow. */
+export const displayedHistory = signal(new ClusterHistory())
+
 export const traceStartMsOf = (head: TraceHeader | undefined): number | undefined =>
   head?.source === 'cluster' && head.beganMs > 0 ? head.beganMs : undefined
 
-/**
- * Returns the offset that converts trace times near `us` to local time. It depends on `us` because the time zone's
- * offset may change while a cluster runs.
- */
-export function originUsAt(us: number): number | undefined {
-  const { value: ms } = traceStartMs
-  return ms === undefined ? undefined : (ms - new Date(ms + us / 1000).getTimezoneOffset() * 60_000) * 1000
+/** Returns the `originUs` with which to format a result of `shownUsAt`. */
+export const shownOriginUs = (): number | undefined => (traceStartMs.value === undefined ? undefined : 0)
+
+/** Converts a trace time to the time that is shown for it, in microseconds since a local midnight or the start. */
+export function shownUsAt(us: number): number {
+  const { time } = displayedHistory.value
+  const startMs = traceStartMs.value
+  if (startMs === undefined) return time.elapsedUs(0, us)
+  const ms = time.isKnown ? time.msAt(us) : startMs + us / 1000
+  return Math.round((ms - new Date(ms).getTimezoneOffset() * 60_000) * 1000)
 }
 
 /** Formats a time as `4.006 s` or `14:03:07.250`, with enough digits to distinguish times within a span of `spanUs`. */
-export const formatDisplayTime = (us: number, spanUs?: number): string => formatMoment(us, spanUs, originUsAt(us))
+export const formatDisplayTime = (us: number, spanUs?: number): string =>
+  formatMoment(shownUsAt(us), spanUs, shownOriginUs())
+
+/** Formats the time that passed on the cluster's clock between two trace times. */
+export const formatElapsed = (fromUs: number, toUs: number): string =>
+  formatDurationUs(displayedHistory.value.time.elapsedUs(fromUs, toUs))
+
+/** Formats how long a message or a request took. */
+export const formatLatency = (fromUs: number, toUs: number): string =>
+  formatDurationUs(displayedHistory.value.time.latencyUs(fromUs, toUs))

@@ -89,13 +89,9 @@ export function Header({
   )
 }
 
-/** Formats the time on the cluster's own clock, which is the time that appears in its logs. */
-function clockText(dashboard: DashboardState): string {
-  const us = dashboard.displayedUs.value
-  const clock = dashboard.history.clockAt(us)
-  if (clock === undefined) return ''
-  const clusterMs = clock.clusterMs + ((us - clock.atUs) / 1000) * clock.scale
-  return `Cluster clock: ${new Date(clusterMs).toISOString()}`
+/** Formats the displayed time in full and in UTC, as it appears in the cluster's objects and logs. */
+function clockText({ history: { time }, displayedUs }: DashboardState): string {
+  return time.isKnown ? `Cluster clock: ${new Date(time.msAt(displayedUs.value)).toISOString()}` : ''
 }
 
 const toggleEditor = (dashboard: DashboardState): void => {

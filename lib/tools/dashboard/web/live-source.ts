@@ -9,10 +9,11 @@ import type { Action } from '../actions/index.js'
 import { LagTracker, lagMsMax, StreamReader, type StreamSegment } from '../stream/index.js'
 import { traceStartMsOf } from './format-time.js'
 import { Backfill } from './history-backfill.js'
-import type { DashboardSource, FaultsSnapshot, SourceListener } from './trace-source.js'
+import type { AdvanceResult, DashboardSource, FaultsSnapshot, SourceListener } from './trace-source.js'
 
 const silenceMsMax = 10_000 // A healthy server sends data twice a second.
 const lagCheckMs = 500
+const advancePollMs = 200
 /** If the dashboard was up to date and then falls this far behind, it reconnects and restarts from the present. */
 const behindMsMax = 30_000
 const hiddenMsMax = 30_000
@@ -62,6 +63,17 @@ export class LiveSource implements DashboardSource {
 
   async inspect(address: string): Promise<ActorInspection | undefined> {
     return JSON.parse(await fetchFromCluster('inspect', { address })).inspection
+  }
+
+  async advanceClock(advanceMs: number, onProgress: (doneMs: number) => boolean): Promise<AdvanceResult> {
+    let text = await fetchFromCluster('advance/start', { advanceMs })
+    for (;;) {
+      const { doneMs, isOver, warnings, error } = JSON.parse(text)
+      if (error !== undefined) throw new Error(error)
+      if (isOver) return { doneMs, warnings }
+      await new Promise(resolve => setTimeout(resolve, advancePollMs))
+      text = await (onProgress(doneMs) ? fetchFromCluster('advance') : fetchFromCluster('advance/stop', {}))
+    }
   }
 
   async #streamWithRetries(listener: SourceListener): Promise<void> {

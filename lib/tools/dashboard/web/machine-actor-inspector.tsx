@@ -1,13 +1,7 @@
 // The side panel for the selected machine or actor: its state at the displayed time, and its fault buttons.
 
 import type { ComponentChildren } from 'preact'
-import {
-  actorNameOf,
-  describeActor,
-  formatDurationUs,
-  isUserActor,
-  machineOf
-} from '../../../observability/history/story/index.js'
+import { actorNameOf, describeActor, isUserActor, machineOf } from '../../../observability/history/story/index.js'
 import {
   type ActorSummary,
   formatFields,
@@ -19,7 +13,7 @@ import {
 import { ActorActivity } from './actor-activity.js'
 import type { DashboardState } from './dashboard-state.js'
 import { actorSubject, ExternalNodeFaults, FaultButtons, machineSubject } from './fault-buttons.js'
-import { formatDisplayTime } from './format-time.js'
+import { formatDisplayTime, formatElapsed } from './format-time.js'
 import { useThrottled } from './throttled-signal.js'
 
 export function Inspector({ dashboard }: { readonly dashboard: DashboardState }) {
@@ -141,7 +135,7 @@ function ActorDetails({ dashboard, address }: { readonly dashboard: DashboardSta
     <Panel dashboard={dashboard} title={describeActor(address)}>
       <p class={state === 'running' ? 'soft' : 'bad'}>
         {state}
-        {dashboard.displayedUs.value > sinceUs && ` for ${formatDurationUs(dashboard.displayedUs.value - sinceUs)}`}
+        {dashboard.displayedUs.value > sinceUs && ` for ${formatElapsed(sinceUs, dashboard.displayedUs.value)}`}
         {state === 'down' && `: ${reason}`}
         {restarts > 0 && `, restarted ${restarts === 1 ? 'once' : `${restarts} times`}`}
       </p>
@@ -184,7 +178,10 @@ function PeerList({ dashboard, peers }: Pick<ActorSummary, 'peers'> & { readonly
   return (
     <>
       <h3>Peers</h3>
-      <p class="soft">Messages sent and received in the last {formatDurationUs(dashboard.spanUs.value)}</p>
+      <p class="soft">
+        Messages sent and received in the last{' '}
+        {formatElapsed(dashboard.displayedUs.value - dashboard.spanUs.value, dashboard.displayedUs.value)}
+      </p>
       <ul class="plain lines">
         {peers.map(({ address, sent, received }) => (
           <li key={address}>

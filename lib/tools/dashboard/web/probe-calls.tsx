@@ -11,6 +11,7 @@ import {
   type ProbeRow,
   probeRowsOf,
   snapToFailure,
+  type TimelineAxis,
   type TimeWindow
 } from '../views/index.js'
 import type { DashboardState } from './dashboard-state.js'
@@ -18,18 +19,19 @@ import type { DashboardState } from './dashboard-state.js'
 export interface ProbeCallsProps {
   readonly dashboard: DashboardState
   readonly visibleRange: TimeWindow
+  readonly axis: TimelineAxis
 }
 
 const listedMax = 50
 
-export function ProbeCalls({ dashboard, visibleRange }: ProbeCallsProps) {
+export function ProbeCalls({ dashboard, visibleRange, axis }: ProbeCallsProps) {
   const { calls } = dashboard.history
   const rows = useMemo(() => probeRowsOf(calls), [calls.length, calls.at(-1)])
   return (
     <>
       <div class="probe-rows" aria-hidden="true">
         {rows.map((row, index) => (
-          <Row key={row.label} dashboard={dashboard} visibleRange={visibleRange} row={row} index={index} />
+          <Row key={row.label} dashboard={dashboard} visibleRange={visibleRange} axis={axis} row={row} index={index} />
         ))}
       </div>
       <FailedCalls dashboard={dashboard} />
@@ -40,14 +42,16 @@ export function ProbeCalls({ dashboard, visibleRange }: ProbeCallsProps) {
 function Row({
   dashboard,
   visibleRange,
+  axis,
   row,
   index
 }: ProbeCallsProps & { readonly row: ProbeRow; readonly index: number }) {
   const { fromUs, toUs } = visibleRange
-  const paths = useMemo(() => callPaths(row.calls, visibleRange), [row, fromUs, toUs])
+  const paths = useMemo(() => callPaths(row.calls, visibleRange, us => axis.placeOf(us)), [row, axis])
   const seek = ({ clientX, currentTarget }: MouseEvent): void => {
     const { left, width } = (currentTarget as Element).getBoundingClientRect()
-    dashboard.seekTo(snapToFailure(row.calls, fromUs + ((clientX - left) / width) * (toUs - fromUs), visibleRange))
+    const us = axis.usAt(fromUs + ((clientX - left) / width) * (toUs - fromUs))
+    dashboard.seekTo(snapToFailure(row.calls, us, visibleRange))
   }
   const style = { '--row': index + 1 }
   return (

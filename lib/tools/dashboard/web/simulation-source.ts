@@ -18,6 +18,7 @@ import {
 import { loadCatalogue, loadedCatalogue } from './lazy-fault-form.js'
 import type { EarlyStartGlobals } from './start.js'
 import type {
+  AdvanceResult,
   ControlPlaneChoice,
   DashboardSource,
   FaultsSnapshot,
@@ -73,6 +74,9 @@ class SimulationSource implements DashboardSource, TimeControl {
   #hasCaughtUp: boolean // The simulation has reached the time in the link. Its last records come with the next batch.
   // Whether the status still says that the simulation is running up to the time in the link.
   #showsCatchUpStatus = false
+  #nowUs = 0
+  /** The advance that is running. It is told of each batch, and of anything that takes over the time. */
+  #advance: { readonly update: () => void; readonly end: () => void } | undefined
   #branch = 0
   #lastId = 0
   #silentSeconds = 0
@@ -129,7 +133,26 @@ class SimulationSource implements DashboardSource, TimeControl {
     return new Promise(resolve => this.#pendingInspections.push(resolve))
   }
 
+  /** The simulation runs through all of the time, as fast as it can, and pauses at its end. */
+  advanceClock(byMs: number, onProgress: (doneMs: number) => boolean): Promise<AdvanceResult> {
+    const fromUs = this.#nowUs
+    const doneMs = (): number => Math.min(byMs, (this.#nowUs - fromUs) / 1000)
+    this.#isOpening = false
+    this.playUntil(fromUs + byMs * 1000)
+    return new Promise(resolve => {
+      const end = (): void => {
+        this.#advance = undefined
+        resolve({ doneMs: doneMs(), warnings: [] })
+      }
+      const update = (): void => {
+        if (doneMs() >= byMs || !onProgress(doneMs())) this.playUntil(this.#nowUs)
+      }
+      this.#advance = { update, end }
+    })
+  }
+
   stop(): void {
+    this.#advance?.end()
     clearInterval(this.#watchdog)
     this.#worker.terminate()
   }
@@ -140,10 +163,13 @@ class SimulationSource implements DashboardSource, TimeControl {
   }
 
   playUntil(us: number): void {
+    this.#advance?.end()
     this.#send({ type: 'playUntil', us })
   }
 
   continueFrom(us: number): void {
+    this.#advance?.end()
+    this.#nowUs = Math.min(this.#nowUs, us)
     this.#send({ type: 'goOnFrom', us, branch: ++this.#branch })
     this.#listener?.rewound(us)
   }
@@ -177,7 +203,9 @@ class SimulationSource implements DashboardSource, TimeControl {
         if (message.branch !== this.#branch) return
         this.hasReachedLinkTime = this.#hasCaughtUp
         listener.records(message.records)
-        return listener.reached(message.nowUs)
+        listener.reached(message.nowUs)
+        this.#nowUs = message.nowUs
+        return this.#advance?.update()
       case 'paced':
         if (message.speed > openingSpeedMax) this.#isOpening = false
         return listener.speedChanged(message.speed)

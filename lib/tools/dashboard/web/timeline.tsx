@@ -2,9 +2,10 @@
 
 import { useMemo, useRef, useState } from 'preact/hooks'
 import { abbreviateLongWords, formatDurationUs } from '../../../observability/history/story/index.js'
-import { markPaths, snapToMark, type TimeWindow, windowContaining } from '../views/index.js'
+import { markPaths, snapToMark, TimelineAxis, type TimeWindow, windowContaining } from '../views/index.js'
+import { AdvanceControl } from './advance-control.js'
 import type { DashboardState } from './dashboard-state.js'
-import { formatDisplayTime } from './format-time.js'
+import { formatDisplayTime, formatElapsed } from './format-time.js'
 import { LazyProbeCalls } from './lazy-probe-calls.js'
 import { useThrottled } from './throttled-signal.js'
 
@@ -32,8 +33,19 @@ export function Timeline({ dashboard }: { readonly dashboard: DashboardState }) 
   }
   const visibleRange = windowContaining(lengthUs, us, recorded, previousRange.current)
   previousRange.current = visibleRange
+  const { advances } = dashboard
+  const axis = useMemo(
+    () => new TimelineAxis(visibleRange, advances),
+    [visibleRange.fromUs, visibleRange.toUs, advances.length, advances.at(-1)?.untilUs]
+  )
+  const widthUs = visibleRange.toUs - visibleRange.fromUs
+  /** Returns how much trace time the few pixels around a place cover, which depends on the folds. */
+  const snapUsAt = (placeUs: number, { clientWidth }: Element): number => {
+    const marginUs = (snapPixels / clientWidth) * widthUs
+    return (axis.usAt(placeUs + marginUs) - axis.usAt(placeUs - marginUs)) / 2
+  }
   const percentAt = (at: number): string =>
-    `${Math.max(0, Math.min(1, (at - visibleRange.fromUs) / (visibleRange.toUs - visibleRange.fromUs))) * 100}%`
+    `${Math.max(0, Math.min(1, (axis.placeOf(at) - visibleRange.fromUs) / widthUs)) * 100}%`
   const step = (event: KeyboardEvent): void => {
     const direction = { ArrowLeft: -1, ArrowDown: -1, ArrowRight: 1, ArrowUp: 1 }[event.key]
     if (direction === undefined || event.shiftKey) return
@@ -50,34 +62,26 @@ export function Timeline({ dashboard }: { readonly dashboard: DashboardState }) 
         ‹
       </button>
       <div class="strip">
-        <Marks dashboard={dashboard} visibleRange={visibleRange} />
+        <Folds axis={axis} />
+        <Marks dashboard={dashboard} visibleRange={visibleRange} axis={axis} />
         <input
           type="range"
           aria-label="Displayed time"
           aria-valuetext={formatDisplayTime(us)}
           min={visibleRange.fromUs}
           max={visibleRange.toUs}
-          value={us}
+          value={axis.placeOf(us)}
           onKeyDown={step}
-          onMouseMove={event => {
-            const { offsetX, currentTarget } = event
-            const at =
-              visibleRange.fromUs + (offsetX / currentTarget.clientWidth) * (visibleRange.toUs - visibleRange.fromUs)
-            currentTarget.title = tooltipAt(
-              dashboard,
-              at,
-              (snapPixels / currentTarget.clientWidth) * (visibleRange.toUs - visibleRange.fromUs)
+          onMouseMove={({ offsetX, currentTarget }) => {
+            const placeUs = visibleRange.fromUs + (offsetX / currentTarget.clientWidth) * widthUs
+            currentTarget.title = tooltipAt(dashboard, axis.usAt(placeUs), snapUsAt(placeUs, currentTarget))
+          }}
+          onInput={({ currentTarget }) => {
+            const placeUs = Number(currentTarget.value)
+            dashboard.seekTo(
+              snapToMark(dashboard.story.sentences(), axis.usAt(placeUs), snapUsAt(placeUs, currentTarget))
             )
           }}
-          onInput={({ currentTarget: { value, clientWidth } }) =>
-            dashboard.seekTo(
-              snapToMark(
-                dashboard.story.sentences(),
-                Number(value),
-                (snapPixels / clientWidth) * (visibleRange.toUs - visibleRange.fromUs)
-              )
-            )
-          }
         />
       </div>
       <button type="button" title="Next event (→)" aria-label="Next event" onClick={() => dashboard.step(1)}>
@@ -85,7 +89,10 @@ export function Timeline({ dashboard }: { readonly dashboard: DashboardState }) 
       </button>
       <PlaybackStatus dashboard={dashboard} />
       <RangeSelector lengthUs={lengthUs} recordedUs={recorded.toUs - recorded.fromUs} choose={setLength} />
-      {dashboard.history.calls.length > 0 && <LazyProbeCalls dashboard={dashboard} visibleRange={visibleRange} />}
+      <AdvanceControl dashboard={dashboard} />
+      {dashboard.history.calls.length > 0 && (
+        <LazyProbeCalls dashboard={dashboard} visibleRange={visibleRange} axis={axis} />
+      )}
     </section>
   )
 }
@@ -117,9 +124,7 @@ function RangeSelector({ lengthUs, recordedUs, choose }: RangeSelectorProps) {
 
 /** Returns the tooltip that lists the events near the pointer. */
 function tooltipAt(dashboard: DashboardState, us: number, withinUs: number): string {
-  const near = dashboard.story
-    .sentences()
-    .filter(({ atUs, tone }) => Math.abs(atUs - us) <= withinUs && tone !== 'soft')
+  const near = dashboard.sentences().filter(({ atUs, tone }) => Math.abs(atUs - us) <= withinUs && tone !== 'soft')
   return near
     .slice(0, tooltipLinesMax)
     .map(({ atUs, text }) => `${formatDisplayTime(atUs)}  ${abbreviateLongWords(text)}`)
@@ -134,7 +139,7 @@ function PlaybackStatus({ dashboard }: { readonly dashboard: DashboardState }) {
   if (heldUs === undefined || heldUs >= (dashboard.furthestDisplayedUs.value ?? Number.POSITIVE_INFINITY))
     return (
       <p class="where soft">
-        {dashboard.hasEnded.value ? `ended after ${formatDurationUs(dashboard.displayedUs.value)}` : 'now'}
+        {dashboard.hasEnded.value ? `ended after ${formatElapsed(0, dashboard.displayedUs.value)}` : 'now'}
       </p>
     )
   return (
@@ -143,7 +148,7 @@ function PlaybackStatus({ dashboard }: { readonly dashboard: DashboardState }) {
         {dashboard.hasEnded.value ? 'Go to the end' : 'Back to now'}
       </button>
       <span class="soft">
-        {formatDurationUs((dashboard.furthestDisplayedUs.value ?? dashboard.history.untilUs) - heldUs)} earlier
+        {formatElapsed(heldUs, dashboard.furthestDisplayedUs.value ?? dashboard.history.untilUs)} earlier
         {timeControl !== undefined && <span class="hint">. Your next action continues the run from here.</span>}
       </span>
     </p>
@@ -159,17 +164,35 @@ function LagStatus({ lagMs }: { readonly lagMs: number | undefined }) {
   )
 }
 
-function Marks({ dashboard, visibleRange }: { readonly dashboard: DashboardState; readonly visibleRange: TimeWindow }) {
+interface MarksProps {
+  readonly dashboard: DashboardState
+  readonly visibleRange: TimeWindow
+  readonly axis: TimelineAxis
+}
+
+function Marks({ dashboard, visibleRange, axis }: MarksProps) {
   const sentences = useThrottled(
     () => dashboard.historyVersion.value,
     () => dashboard.story.sentences()
   ).value
-  const marks = useMemo(() => markPaths(sentences, visibleRange), [sentences, visibleRange.fromUs, visibleRange.toUs])
+  const marks = useMemo(() => markPaths(sentences, visibleRange, us => axis.placeOf(us)), [sentences, axis])
   return (
     <svg viewBox="0 0 1 1" preserveAspectRatio="none" aria-hidden="true">
       {Object.entries(marks).map(([name, path]) => (
         <path key={name} class={name} d={path} />
       ))}
     </svg>
+  )
+}
+
+function Folds({ axis }: { readonly axis: TimelineAxis }) {
+  return (
+    <>
+      {axis.bands.map(({ left, width, advance }) => (
+        <span key={advance.sinceUs} class="clock-fold" style={{ left: `${left * 100}%`, width: `${width * 100}%` }}>
+          <span>+{formatDurationUs(advance.byUs)}</span>
+        </span>
+      ))}
+    </>
   )
 }

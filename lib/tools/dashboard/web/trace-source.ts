@@ -37,6 +37,11 @@ export interface DashboardSource {
    * with the reason for a failure. A file source does not have this.
    */
   inspect?(address: string): Promise<ActorInspection | undefined>
+  /**
+   * Lets time pass in the cluster, and stops early if `onProgress` returns false. It rejects with the reason for a
+   * failure. A file source does not have this.
+   */
+  advanceClock?(byMs: number, onProgress: (doneMs: number) => boolean): Promise<AdvanceResult>
   /** Only the playground's cluster has this. */
   readonly controlPlane?: ControlPlaneChoice | undefined
   /** This is absent if the dashboard cannot control the source's time. */
@@ -54,6 +59,12 @@ export interface ControlPlaneChoice {
   readonly replicas: Replicas
   /** Returns the URL fragment of a new run with the same seed. */
   linkWith(replicas: Replicas): string | undefined
+}
+
+export interface AdvanceResult {
+  readonly doneMs: number
+  /** What could not follow the clock. */
+  readonly warnings: readonly string[]
 }
 
 export interface FaultsSnapshot {

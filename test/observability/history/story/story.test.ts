@@ -426,3 +426,17 @@ t.test('the event feed does not report recovery while a problem remains', async 
   t.ok(atUs > 6 * second)
   t.strictSame(problemsAt(history, atUs), [])
 })
+
+t.test('sentences have the durations of the cluster’s clock, and an advance keeps events apart', async t => {
+  const clock = (atUs, aheadMs) => ({ what: 'clock', atUs, clusterMs: atUs / 1000 + aheadMs, scale: 1 })
+  const sentences = storyOf([
+    clock(0, 0),
+    ...['x', 'y'].flatMap(name => [actor(1, `${name}/kubelet`), node(2, name, true)]),
+    ...['x', 'y'].map(name => actor(second, `${name}/kubelet`, { state: 'down', reason: 'killed' })),
+    clock(2 * second, 49_000),
+    node(2 * second, 'x', false),
+    clock(3 * second, 7_300_000),
+    node(3 * second, 'y', false)
+  ])
+  t.strictSame(sentences.slice(-2), ['x is NotReady · 50 s after it died', 'y is NotReady · 2 h 2 min after it died'])
+})

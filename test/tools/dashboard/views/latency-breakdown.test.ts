@@ -77,3 +77,12 @@ t.test('an HTTPS request is matched to its response by request id', t => {
   })
   t.end()
 })
+
+t.test('a latency includes a step of the clock only if the request spanned it', async t => {
+  const clock = (atUs, aheadMs) => ({ what: 'clock', atUs, clusterMs: atUs / 1000 + aheadMs, scale: 1 })
+  const request = message(1100, 'a/client', 'b/server', 'ask', '', { sentUs: 1000 })
+  const response = message(1500, 'b/server', 'a/client', 'answer', '', { sentUs: 1400, cause: request.id })
+  const totalUsWithStepAt = atUs =>
+    breakDownLatency(historyFrom([clock(0, 0), clock(atUs, 1000), request, response]), request).totalUs
+  t.strictSame([999, 1200, 1501].map(totalUsWithStepAt), [500, 1_000_500, 500])
+})

@@ -75,8 +75,8 @@ t.test('stepping back by election skips the heartbeats in between', async t => {
 
 t.test('the caption of an old election is replaced by the time since the election', async t => {
   const history = historyFrom(election)
-  const captionAt = us => captionOf(stepAt(history, us, 'election'), us)
+  const captionAt = us => captionOf(history, stepAt(history, us, 'election'), us)
   t.match(captionAt(2 * second), /^c0 becomes the leader of term 2/)
   t.equal(captionAt(46.5 * second), 'No member has voted, stopped or started in the last 45 s.')
-  t.equal(captionOf(undefined, second), '')
+  t.equal(captionOf(history, undefined, second), '')
 })

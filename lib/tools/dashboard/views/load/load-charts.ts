@@ -6,6 +6,7 @@
 import type { ClusterHistory, EventRecord } from '../../../../observability/history/cluster/index.js'
 import { actorNameOf, formatDurationUs } from '../../../../observability/history/story/index.js'
 import type { GapRecord, LoadRecord, MessageRecord } from '../../../../runtime/trace/index.js'
+import { eventsWithAdvances } from '../clock-advances.js'
 
 export type ChartUnit = 'time' | 'rate' | 'share' | 'count' | 'bytes'
 
@@ -49,7 +50,7 @@ export function buildLoadCharts(history: ClusterHistory, fromUs: number, toUs: n
     ...latencyCharts(history, messages, buckets),
     ...threadCharts(history, buckets)
   ]
-  return { fromUs, toUs, charts, marks: marksOf(history.eventsBetween(fromUs, toUs)) }
+  return { fromUs, toUs, charts, marks: marksOf(eventsWithAdvances(history, fromUs, toUs)) }
 }
 
 class TimeBuckets {
@@ -146,7 +147,7 @@ function latencyCharts(history: ClusterHistory, messages: readonly MessageRecord
       durations = Array.from({ length: bucketCount }, () => [])
       kinds.set(kind, durations)
     }
-    durations[bucket]?.push(message.atUs - request.sentUs)
+    durations[bucket]?.push(history.time.latencyUs(request.sentUs, message.atUs))
   }
   return kindsInOrder.flatMap(kind => {
     const durations = kinds.get(kind)

@@ -34,19 +34,21 @@ export function breakDownLatency(history: ClusterHistory, request: MessageRecord
   if (response === undefined) return undefined
   const name = createNameShortener(history, response.atUs)
   const sums = new Map<string, LatencyShare>()
-  const add = (text: string, us: number): void =>
-    void sums.set(text, { text, us: (sums.get(text)?.us ?? 0) + Math.max(0, us) })
+  const add = (text: string, fromUs: number, toUs: number): void => {
+    const us = Math.max(0, history.time.latencyUs(fromUs, toUs))
+    sums.set(text, { text, us: (sums.get(text)?.us ?? 0) + us })
+  }
   const deliveryLabel = ({ to }: MessageRecord): string =>
     to === request.from ? 'on the way back' : `waiting for ${name(participantOf(to))}`
   let message = response
   for (let hops = 0; hops < hopsMax && message !== request; hops++) {
-    add(deliveryLabel(message), message.atUs - message.sentUs)
+    add(deliveryLabel(message), message.sentUs, message.atUs)
     const previous = criticalPredecessorOf(history, message, request)
-    add(name(participantOf(message.from)), message.sentUs - previous.atUs)
+    add(name(participantOf(message.from)), previous.atUs, message.sentUs)
     message = previous
   }
-  add(deliveryLabel(request), request.atUs - request.sentUs)
-  const totalUs = response.atUs - request.sentUs
+  add(deliveryLabel(request), request.sentUs, request.atUs)
+  const totalUs = history.time.latencyUs(request.sentUs, response.atUs)
   const waits = [...sums.values()].filter(({ us }) => us >= totalUs * shareMin).sort((a, b) => b.us - a.us)
   return { totalUs, waits: waits.slice(0, waitsMax) }
 }

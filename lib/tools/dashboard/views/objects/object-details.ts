@@ -1,8 +1,9 @@
 // Summarizes an object for the details panel: its main fields, its conditions and its history.
 
 import { formatLabelSelector, formatSelector, parseTime, selectorOfMap } from '../../../../kubernetes/object/index.js'
+import type { ClusterTime } from '../../../../observability/history/cluster/index.js'
 import { getOwn } from '../../../../runtime/std/index.js'
-import type { ClockRecord, ObjectRecord, TracedObject } from '../../../../runtime/trace/index.js'
+import type { ObjectRecord, TracedObject } from '../../../../runtime/trace/index.js'
 import { type Difference, diffObjects } from './differences.js'
 
 export interface DetailField {
@@ -155,7 +156,7 @@ function collect(path: string, value: unknown, fields: DetailField[]): void {
   })
 }
 
-export function conditionsOf({ status }: TracedObject, clock: ClockRecord | undefined, us: number): ConditionView[] {
+export function conditionsOf({ status }: TracedObject, clock: ClusterTime, us: number): ConditionView[] {
   const conditions: readonly any[] = Array.isArray(status?.conditions) ? status.conditions : []
   return conditions.map(({ type, status: state, reason = '', message = '', lastTransitionTime }) => ({
     type: text(type),
@@ -166,11 +167,10 @@ export function conditionsOf({ status }: TracedObject, clock: ClockRecord | unde
 }
 
 /** Returns the age of a cluster timestamp at trace time `us`. */
-export function agoUs(time: unknown, clock: ClockRecord | undefined, us: number): number | undefined {
+export function agoUs(time: unknown, clock: ClusterTime, us: number): number | undefined {
   const thenMs = typeof time === 'string' ? parseTime(time) : undefined
-  if (thenMs === undefined || clock === undefined) return undefined
-  const nowMs = clock.clusterMs + ((us - clock.atUs) / 1000) * clock.scale
-  return Math.max(0, (nowMs - thenMs) * 1000)
+  if (thenMs === undefined || !clock.isKnown) return undefined
+  return Math.max(0, (clock.msAt(us) - thenMs) * 1000)
 }
 
 // History ---------------------------------------------------------------------------------------------

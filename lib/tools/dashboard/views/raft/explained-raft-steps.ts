@@ -67,11 +67,12 @@ export const stepAt = (
 ): RaftStep | undefined => findAdjacentStep(history, Math.floor(us) + 1, -1, granularity)
 
 /** The sentence under the ring. An old step would read as if it were happening now, so its age replaces it. */
-export function captionOf(step: RaftStep | undefined, us: number): string {
+export function captionOf({ time }: ClusterHistory, step: RaftStep | undefined, us: number): string {
   if (step === undefined) return ''
-  return us - step.atUs <= captionUsMax
+  const ageUs = time.elapsedUs(step.atUs, us)
+  return ageUs <= captionUsMax
     ? step.text
-    : `No member has voted, stopped or started in the last ${formatDurationUs(Math.floor((us - step.atUs) / 1e6) * 1e6)}.`
+    : `No member has voted, stopped or started in the last ${formatDurationUs(Math.floor(ageUs / 1e6) * 1e6)}.`
 }
 
 /** Returns the first step after the given time if `direction` is 1, or the last step before it if `direction` is -1. */

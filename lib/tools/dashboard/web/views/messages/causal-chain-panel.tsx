@@ -10,7 +10,7 @@ import {
   summarizeChain
 } from '../../../views/index.js'
 import type { DashboardState } from '../../dashboard-state.js'
-import { formatDisplayTime } from '../../format-time.js'
+import { formatDisplayTime, formatLatency } from '../../format-time.js'
 import type { FocusedMessageId } from './diagram-controller.js'
 
 interface ChainProps {
@@ -26,7 +26,7 @@ export function ChainPanel({ dashboard, chain, focusedId, onFit }: ChainProps) {
   const latency = useMemo(() => breakDownLatency(dashboard.history, chain.selected), [chain])
   const { steps, omittedCount, eventWriteCount } = summary
   const startUs = steps[0]?.atUs ?? chain.selected.sentUs
-  const tookUs = (chain.messages.at(-1)?.atUs ?? startUs) - startUs
+  const endUs = chain.messages.at(-1)?.atUs ?? startUs
   const stop = (): void => {
     dashboard.selection.value = undefined
   }
@@ -40,7 +40,7 @@ export function ChainPanel({ dashboard, chain, focusedId, onFit }: ChainProps) {
       </header>
       <p class="soft summary">
         <span>
-          {chain.messages.length} messages in {formatDurationUs(tookUs)}
+          {chain.messages.length} messages in {formatLatency(startUs, endUs)}
         </span>
         <button type="button" onClick={() => onFit(startUs, Math.max(...steps.map(({ untilUs }) => untilUs)))}>
           Zoom to fit
@@ -104,12 +104,10 @@ function StepLine({ dashboard, step, focusedId, startUs, isSelected }: StepProps
   return (
     <li class={isSelected ? 'chosen' : ''}>
       <button type="button" class="quiet" aria-current={isSelected ? 'step' : undefined} onClick={revealStep}>
-        <time>{atUs === startUs ? formatDisplayTime(atUs) : `+${formatDurationUs(atUs - startUs)}`}</time>
+        <time>{atUs === startUs ? formatDisplayTime(atUs) : `+${formatLatency(startUs, atUs)}`}</time>
         <span>
           <b>{actor}</b> {text}
-          {untilUs - atUs > 1000 && ids.length > 1 && (
-            <span class="soft">, within {formatDurationUs(untilUs - atUs)}</span>
-          )}
+          {untilUs - atUs > 1000 && ids.length > 1 && <span class="soft">, within {formatLatency(atUs, untilUs)}</span>}
           {notifiedWatchers.length > 0 && <span class="soft told">seen by {formatNameList(notifiedWatchers)}</span>}
         </span>
       </button>

@@ -3,10 +3,9 @@
 
 import type { Signal } from '@preact/signals'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { formatDurationUs } from '../../../../../observability/history/story/index.js'
 import { type Arrow, describeMessage, type MessageFilter, type MessageHighlight } from '../../../views/index.js'
 import type { DashboardState } from '../../dashboard-state.js'
-import { formatDisplayTime } from '../../format-time.js'
+import { formatDisplayTime, formatLatency } from '../../format-time.js'
 import { colourScheme } from '../../theme.js'
 import { DiagramController, type FocusedMessageId } from './diagram-controller.js'
 import type { DiagramRenderer } from './diagram-renderer.js'
@@ -101,7 +100,7 @@ function MessageTooltip({ message }: Arrow) {
     <output class="tip">
       <span class="soft">
         {formatDisplayTime(message.atUs, 1)},{' '}
-        {message.isLost === true ? 'lost' : `after ${formatDurationUs(message.atUs - message.sentUs)}`}:{' '}
+        {message.isLost === true ? 'lost' : `after ${formatLatency(message.sentUs, message.atUs)}`}:{' '}
       </span>
       <b>{message.from}</b> → <b>{message.to}</b> {describeMessage(message)}
     </output>

@@ -8,6 +8,7 @@ import {
   arrowsOf,
   compileMessageFilter,
   distanceTo,
+  eventsWithAdvances,
   gapsIn,
   type LaneIndexes,
   type MessageFilter,
@@ -199,8 +200,7 @@ export class DiagramRenderer {
   }
 
   #marks({ fromUs, toUs }: TimeSpan): DiagramMark[] {
-    return this.#history
-      .eventsBetween(fromUs, toUs)
+    return eventsWithAdvances(this.#history, fromUs, toUs)
       .flatMap((event): DiagramMark[] => {
         if (event.what === 'deed')
           return [{ atUs: event.atUs, text: event.text, colour: event.isHarm ? 'bad' : 'soft' }]

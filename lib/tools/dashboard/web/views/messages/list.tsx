@@ -2,10 +2,9 @@
 
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { formatDurationUs } from '../../../../../observability/history/story/index.js'
 import { compileMessageFilter, describeMessage, type MessageFilter } from '../../../views/index.js'
 import type { DashboardState } from '../../dashboard-state.js'
-import { formatDisplayTime } from '../../format-time.js'
+import { formatDisplayTime, formatLatency } from '../../format-time.js'
 import { useThrottled } from '../../throttled-signal.js'
 import { visibleSpan } from './time-range.js'
 
@@ -52,7 +51,7 @@ function Lines({ dashboard, filter }: Omit<Props, 'children'>) {
               {message.from} → {message.to} {describeMessage(message)}
               <span class="soft">
                 {' '}
-                {message.isLost === true ? 'lost' : `after ${formatDurationUs(message.atUs - message.sentUs)}`}
+                {message.isLost === true ? 'lost' : `after ${formatLatency(message.sentUs, message.atUs)}`}
               </span>
             </span>
           </button>

@@ -3,7 +3,6 @@
 
 import { signal, useComputed, useSignal } from '@preact/signals'
 import { useEffect, useMemo } from 'preact/hooks'
-import { formatDurationUs } from '../../../../../observability/history/story/index.js'
 import { formatCount } from '../../../../../runtime/std/index.js'
 import {
   type CausalChain,
@@ -14,6 +13,7 @@ import {
   topics
 } from '../../../views/index.js'
 import type { DashboardState } from '../../dashboard-state.js'
+import { formatElapsed } from '../../format-time.js'
 import { loadStyle } from '../../load-style-sheet.js'
 import { useThrottled } from '../../throttled-signal.js'
 import { Violation } from '../../violation-banner.js'
@@ -104,7 +104,7 @@ function TimeDiagram({ dashboard }: { readonly dashboard: DashboardState }) {
         />
       )}
       <MessageList dashboard={dashboard} filter={filter}>
-        {formatCount(count, 'message')} in {formatDurationUs(toUs - fromUs)}
+        {formatCount(count, 'message')} in {formatElapsed(fromUs, toUs)}
         {isAggregated && ': each stroke combines many messages; click to zoom in'}
         {!isAggregated && count > 0 && '; idle actors are hidden'}
       </MessageList>

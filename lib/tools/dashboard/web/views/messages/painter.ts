@@ -10,7 +10,7 @@ import {
   type Stroke,
   ticksIn
 } from '../../../views/index.js'
-import { originUsAt } from '../../format-time.js'
+import { shownOriginUs, shownUsAt } from '../../format-time.js'
 import { type Colours, type DiagramGeometry, headerPx, rightMarginPx, topicColour, xOf } from './geometry.js'
 
 export const font = '11.5px ui-sans-serif, system-ui, sans-serif'
@@ -44,13 +44,16 @@ export function paintTimeAxis(
   context.textBaseline = 'middle'
   context.textAlign = 'center'
   context.lineWidth = 1
-  const originUs = originUsAt(geometry.span.toUs)
+  const originUs = shownOriginUs()
   const ticksMax = Math.floor(geometry.width / (originUs === undefined ? tickPx : dayTickPx))
-  const ticks = ticksIn({ ...geometry.span, fromUs: Math.max(0, geometry.span.fromUs) }, ticksMax, originUs)
+  // The ticks after the last advance are round numbers. Each earlier one still has its own time as its label.
+  const shiftUs = shownUsAt(geometry.span.toUs) - geometry.span.toUs
+  const ticks = ticksIn({ ...geometry.span, fromUs: Math.max(0, geometry.span.fromUs) }, ticksMax, shiftUs)
+  const precisionUs = 10 ** Math.floor(Math.log10(Math.max(1, (geometry.span.toUs - geometry.span.fromUs) / 100)))
   for (const us of ticks) {
     const x = Math.round(xOf(geometry, us)) + 0.5
     drawLine(context, colours.line, x, headerPx - 4, x, geometry.height)
-    const text = formatTick(us, ticks, originUs)
+    const text = formatTick(Math.round(shownUsAt(us) / precisionUs) * precisionUs, ticks, originUs)
     const half = context.measureText(text).width / 2
     context.fillStyle = colours.soft
     if (x - half >= 0 && x + half <= geometry.width) context.fillText(text, x, 9)

@@ -1,7 +1,6 @@
 // The message diagram's toolbar: filters by topic, text and actor, and the zoom.
 
 import type { Signal } from '@preact/signals'
-import { formatDurationUs } from '../../../../../observability/history/story/index.js'
 import {
   causalChainOf,
   findCreatingRequest,
@@ -12,6 +11,7 @@ import {
   topics
 } from '../../../views/index.js'
 import type { DashboardState } from '../../dashboard-state.js'
+import { formatElapsed } from '../../format-time.js'
 import { zoom, zoomToFit } from './time-range.js'
 
 export interface MessageFilterState {
@@ -91,7 +91,9 @@ export function MessageToolbar({ dashboard, filterState, unmatchedFilter }: Prop
         <button type="button" aria-label="Zoom in" title="Zoom in (+)" onClick={() => zoom(dashboard, 0.5)}>
           +
         </button>
-        <output>{formatDurationUs(dashboard.spanUs.value)}</output>
+        <output>
+          {formatElapsed(dashboard.displayedUs.value - dashboard.spanUs.value, dashboard.displayedUs.value)}
+        </output>
         <button type="button" aria-label="Zoom out" title="Zoom out (−)" onClick={() => zoom(dashboard, 2)}>
           −
         </button>

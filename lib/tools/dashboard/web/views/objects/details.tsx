@@ -297,7 +297,7 @@ function Conditions({
   readonly object: TracedObject
   readonly us: number
 }) {
-  const conditions = conditionsOf(object, dashboard.history.clockAt(us), us)
+  const conditions = conditionsOf(object, dashboard.history.time, us)
   if (conditions.length === 0) return null
   return (
     <>
@@ -324,7 +324,6 @@ const eventsMax = 30
 
 function Events({ dashboard, objects, object, us }: Omit<DetailsProps, 'name'> & { readonly object: TracedObject }) {
   const events = objects.eventsOf(object)
-  const clock = dashboard.history.clockAt(us)
   return (
     <>
       <h3>Events</h3>
@@ -333,7 +332,7 @@ function Events({ dashboard, objects, object, us }: Omit<DetailsProps, 'name'> &
         {events
           .slice(0, eventsMax)
           .map(({ metadata, type, reason, message, note, count = 1, lastTimestamp, eventTime }) => {
-            const sinceUs = agoUs(lastTimestamp ?? eventTime ?? metadata.creationTimestamp, clock, us)
+            const sinceUs = agoUs(lastTimestamp ?? eventTime ?? metadata.creationTimestamp, dashboard.history.time, us)
             return (
               <li key={metadata.name}>
                 <span class={type === 'Warning' ? 'bad' : ''}>{reason}</span>

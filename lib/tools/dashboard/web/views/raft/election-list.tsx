@@ -1,10 +1,9 @@
 // Lists the elections vote by vote: the candidate, each member's response with its reason, and the outcome.
 
-import { formatDurationUs } from '../../../../../observability/history/story/index.js'
 import { formatCount } from '../../../../../runtime/std/index.js'
 import { type Ballot, type Campaign, findCampaigns, memberName, type VotingRound } from '../../../views/index.js'
 import type { DashboardState } from '../../dashboard-state.js'
-import { formatDisplayTime } from '../../format-time.js'
+import { formatDisplayTime, formatElapsed, formatLatency } from '../../format-time.js'
 import { useThrottled } from '../../throttled-signal.js'
 import { playbackDriver } from './playback-speed.js'
 
@@ -48,7 +47,6 @@ const isFirstAttemptInProgress = ({ outcome, previousAttempts }: Campaign): bool
 
 function CampaignCard({ dashboard, campaign }: { readonly dashboard: DashboardState; readonly campaign: Campaign }) {
   const { candidate, term, atUs, untilUs, rounds, outcome, previousAttempts, failureReason } = campaign
-  const tookUs = untilUs - atUs
   const replay = (): void => {
     dashboard.pauseAt(atUs - 1)
     dashboard.startTimeDriver(playbackDriver(dashboard.history, () => (outcome === 'open' ? undefined : untilUs)))
@@ -60,7 +58,7 @@ function CampaignCard({ dashboard, campaign }: { readonly dashboard: DashboardSt
         <h3>
           {memberName(candidate)} {outcomeText(outcome)} in term {term}
           <span class="soft">
-            {outcome === 'elected' ? ` after ${formatDurationUs(tookUs)}` : ''}
+            {outcome === 'elected' ? ` after ${formatElapsed(atUs, untilUs)}` : ''}
             {failureReason === '' ? '' : `: ${failureReason.replace(/^it /, '')}`}
             {previousAttempts > 0 && ` (attempt ${previousAttempts + 1})`}
           </span>
@@ -113,7 +111,7 @@ function BallotLine({
       <b>{memberName(voter)}</b> {verdictLabels[verdict]}
       {isOpen && verdict === 'silent' && why === '' && ' yet'}
       {why !== '' && `: ${why.replace(/([^ ]+)\/store/g, '$1')}`}
-      {respondedUs !== undefined && <span class="soft"> {formatDurationUs(respondedUs - requestedUs)}</span>}
+      {respondedUs !== undefined && <span class="soft"> {formatLatency(requestedUs, respondedUs)}</span>}
     </li>
   )
 }

@@ -38,7 +38,13 @@ function Raft({ dashboard }: { readonly dashboard: DashboardState }) {
       {progress !== undefined && stop !== undefined ? (
         <Tour dashboard={dashboard} stepper={stepper} progress={progress} stop={stop} />
       ) : (
-        <StepControls stepper={stepper} ring={ring} step={step} us={us} performAction={performAction} />
+        <StepControls
+          stepper={stepper}
+          ring={ring}
+          step={step}
+          caption={captionOf(history, step, us)}
+          performAction={performAction}
+        />
       )}
       <div class="beside">
         {ring.members.length > 0 && <RaftLogs ring={ring} />}
@@ -86,11 +92,11 @@ interface StepControlsProps {
   readonly stepper: Stepper
   readonly ring: RingModel
   readonly step: RaftStep | undefined
-  readonly us: number
+  readonly caption: string
   readonly performAction: ((action: Action) => void) | undefined
 }
 
-function StepControls({ stepper, ring, step, us, performAction }: StepControlsProps) {
+function StepControls({ stepper, ring, step, caption, performAction }: StepControlsProps) {
   const { isPlaying } = stepper
   const drop = isPlaying
     ? undefined
@@ -123,7 +129,7 @@ function StepControls({ stepper, ring, step, us, performAction }: StepControlsPr
           </button>
         )}
       </p>
-      <p aria-live={isPlaying ? 'off' : 'polite'}>{captionOf(step, us)}</p>
+      <p aria-live={isPlaying ? 'off' : 'polite'}>{caption}</p>
     </section>
   )
 }

@@ -2,11 +2,11 @@
 // Kubernetes itself uses are collapsed.
 
 import { useSignal } from '@preact/signals'
-import { formatDurationUs, machineOf } from '../../../../../observability/history/story/index.js'
+import { machineOf } from '../../../../../observability/history/story/index.js'
 import { formatCount } from '../../../../../runtime/std/index.js'
 import { areAllApiserversDown, isStuck, type WatchedResource, type Watcher, watchesAt } from '../../../views/index.js'
 import type { DashboardState } from '../../dashboard-state.js'
-import { formatDisplayTime } from '../../format-time.js'
+import { formatDisplayTime, formatElapsed } from '../../format-time.js'
 import { useThrottled } from '../../throttled-signal.js'
 import type { View } from '../view.js'
 
@@ -167,7 +167,7 @@ function WatcherChip({
         {behind > 0 && (
           <b>
             {' '}
-            {formatCount(behind, 'change')} behind, for {formatDurationUs(us - behindSinceUs)}
+            {formatCount(behind, 'change')} behind, for {formatElapsed(behindSinceUs, us)}
           </b>
         )}
       </button>
