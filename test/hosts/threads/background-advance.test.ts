@@ -10,14 +10,17 @@ async function finalProgress(advance) {
 }
 
 t.test('an advance reports its warnings, and a second one is rejected while it runs', async t => {
-  const advance = new BackgroundAdvance(async () => ({ warnings: ['a program keeps real time'] }))
+  const advance = new BackgroundAdvance(async () => ({ lags: [{ reason: 'busy', name: 'a/store', ms: 5000 }] }))
   advance.start(360_000)
   t.throws(() => advance.start(1000), /already being advanced/)
-  t.strictSame(await finalProgress(advance), { doneMs: 360_000, isOver: true, warnings: ['a program keeps real time'] })
+  const { doneMs, warnings } = await finalProgress(advance)
+  t.equal(doneMs, 360_000)
+  t.equal(warnings.length, 1)
+  t.match(warnings[0], /a\/store was too busy/)
 })
 
 t.test('a stopped advance ends early, and the next one runs in full', async t => {
-  const advance = new BackgroundAdvance(async () => ({ warnings: [] }))
+  const advance = new BackgroundAdvance(async () => ({}))
   advance.start(3_600_000)
   advance.stop()
   t.ok((await finalProgress(advance)).doneMs < 3_600_000)

@@ -11,7 +11,7 @@ export interface AdvanceProgress {
   readonly error?: string
 }
 
-type MoveClock = (params: ClockParams) => Promise<{ readonly warnings?: readonly string[] }>
+type MoveClock = (params: ClockParams) => Promise<unknown>
 
 const advanceMsMax = 86_400_000
 
@@ -46,7 +46,7 @@ export class BackgroundAdvance {
       return !this.#isStopping
     }
     try {
-      const { warnings = [] } = await advanceClockInSteps(this.#moveClock, advanceMs, handleProgress)
+      const { warnings } = await advanceClockInSteps(this.#moveClock, advanceMs, handleProgress)
       this.progress = { ...this.progress, isOver: true, warnings }
     } catch (error) {
       this.progress = { ...this.progress, isOver: true, error: (error as Error).message }

@@ -157,7 +157,7 @@ async function handleAdvanceRequest(cluster: ControlledCluster, method: string, 
   const { BackgroundAdvance } = await import('./background-advance.js')
   cluster.backgroundAdvance ??= new BackgroundAdvance(async params => {
     if (cluster.isStopping) throw new Error('the cluster is being stopped')
-    return (await moveClock(cluster, params)) as object
+    return moveClock(cluster, params)
   })
   if (method === 'startAdvance') cluster.backgroundAdvance.start((params as ClockParams | null)?.advanceMs)
   if (method === 'stopAdvance') cluster.backgroundAdvance.stop()
