@@ -45,6 +45,7 @@ t.test('components experience an advance', { timeout }, async t => {
   const folder = t.testdir({ 'scheduler.json': JSON.stringify(configuration) })
   const cluster = await startCluster({
     nodes: 2,
+    stores: 3,
     schedulers: 2,
     electionTimeoutMs: 20_000,
     heartbeatIntervalMs: 2_000,
