@@ -1,4 +1,5 @@
-// Formats the effects of a fault as text and as JSON. All times are relative to the fault.
+// Formats the effects of a fault as text and as JSON. All times are relative to the fault. The text shows the
+// cluster's time, and the JSON has real time too.
 
 import { type Problem, selectProblems } from '../../lib/kubernetes/health/index.js'
 import type { FaultImpact, Sentence } from '../../lib/observability/history/story/index.js'
@@ -11,11 +12,15 @@ const problemsShownMax = 5
 /** A sentence is delayed this long, because similar events may still be merged into it. */
 const mergeDelayUs = 1_000_000
 
+const formatElapsed = ({ time, fromUs }: FaultImpact, us: number): string =>
+  formatDurationUs(time.elapsedUs(fromUs, us))
+
 /** Returns each sentence of a growing report once. */
 export class FaultReportLines {
   readonly #printed = new Set<string>()
 
-  next({ sentences, fromUs, untilUs }: FaultImpact, isLast: boolean): string[] {
+  next(impact: FaultImpact, isLast: boolean): string[] {
+    const { sentences, fromUs, untilUs } = impact
     const fresh = sentences.filter(
       sentence =>
         (isLast || sentence.atUs < untilUs - mergeDelayUs) &&
@@ -29,7 +34,7 @@ export class FaultReportLines {
         '\n',
         `\n${' '.repeat(timeWidth + 2)}`
       )
-      return `${(atUs === fromUs ? '0 ms' : formatDurationUs(atUs - fromUs)).padStart(timeWidth)}  ${lines}`
+      return `${(atUs === fromUs ? '0 ms' : formatElapsed(impact, atUs)).padStart(timeWidth)}  ${lines}`
     })
   }
 }
@@ -47,8 +52,8 @@ const isVerdict = ({ text }: Sentence): boolean => text.startsWith('Everything i
  * not reached is mentioned only if it is relevant to the fault.
  */
 export function milestoneLines(impact: FaultImpact): string[] {
-  const { isHarm, mayElect, mayBeNoticed, hasReactions, fromUs, untilUs, noticedUs, leader, write } = impact
-  const after = (us: number): string => `after ${formatDurationUs(us - fromUs)}`
+  const { isHarm, mayElect, mayBeNoticed, hasReactions, untilUs, noticedUs, leader, write } = impact
+  const after = (us: number): string => `after ${formatElapsed(impact, us)}`
   const lines: string[] = []
   if (isHarm && noticedUs !== undefined) lines.push(`noticed ${after(noticedUs)}`)
   else if (mayBeNoticed && hasReactions) lines.push('not noticed: the record gives other causes for what changed')
@@ -58,29 +63,25 @@ export function milestoneLines(impact: FaultImpact): string[] {
   const reason = write.failure === undefined ? '' : `: ${toPrintableLine(write.failure)}`
   if (write.atUs !== undefined && write.isAffected) lines.push(`first write ${after(write.atUs)}`)
   if (write.atUs === undefined && (write.isAffected || reason !== ''))
-    lines.push(`no write succeeded in ${formatDurationUs(untilUs - fromUs)}${reason}`)
+    lines.push(`no write succeeded in ${formatElapsed(impact, untilUs)}${reason}`)
   return lines
 }
 
 export const lagLine = (lagMs: number): string =>
   `this report is ${formatDurationUs(Math.round(lagMs / 1000) * 1e6)} behind the cluster`
 
-export function verdictLines(
-  { fromUs, untilUs, recoveredUs, problems, earlierProblems }: FaultImpact,
-  activeIds: readonly string[]
-): string[] {
+export function verdictLines(impact: FaultImpact, activeIds: readonly string[]): string[] {
+  const { fromUs, untilUs, recoveredUs, problems, earlierProblems } = impact
   const before =
     earlierProblems.length === 0 ? [] : ['problems that began before the fault:', ...problemLines(earlierProblems)]
   if (recoveredUs !== undefined)
     return [
-      recoveredUs === fromUs
-        ? 'the cluster stayed healthy'
-        : `recovered after ${formatDurationUs(recoveredUs - fromUs)}`,
+      recoveredUs === fromUs ? 'the cluster stayed healthy' : `recovered after ${formatElapsed(impact, recoveredUs)}`,
       ...before
     ]
   const activeLines = activeIds.map(id => `${id} is still active: \`kabuki chaos heal ${id}\` ends it`)
   return [
-    `not recovered after ${formatDurationUs(untilUs - fromUs)}:`,
+    `not recovered after ${formatElapsed(impact, untilUs)}:`,
     ...firstLines(activeLines, problemsShownMax).map(line => `  ${line}`),
     ...problemLines(problems),
     ...before
@@ -98,6 +99,8 @@ function problemLines(problems: readonly Problem[]): string[] {
 export function faultReportJson(account: FaultImpact): object {
   const { fromUs, untilUs, noticedUs, leader, write, recoveredUs, sentences, problems, earlierProblems } = account
   const afterMs = (us: number | undefined): number | null => (us === undefined ? null : (us - fromUs) / 1000)
+  const clusterAfterMs = (us: number | undefined): number | null =>
+    us === undefined ? null : account.time.elapsedUs(fromUs, us) / 1000
   return {
     noticedAfterMs: afterMs(noticedUs),
     newLeaderAfterMs: afterMs(leader?.atUs),
@@ -105,9 +108,14 @@ export function faultReportJson(account: FaultImpact): object {
     firstWriteAfterMs: afterMs(write.atUs),
     allWellAfterMs: afterMs(recoveredUs),
     waitedMs: afterMs(untilUs),
+    clusterNoticedAfterMs: clusterAfterMs(noticedUs),
+    clusterNewLeaderAfterMs: clusterAfterMs(leader?.atUs),
+    clusterFirstWriteAfterMs: clusterAfterMs(write.atUs),
+    clusterAllWellAfterMs: clusterAfterMs(recoveredUs),
+    clusterWaitedMs: clusterAfterMs(untilUs),
     story: sentences
       .filter(sentence => !isVerdict(sentence))
-      .map(({ atUs, text }) => ({ afterMs: afterMs(atUs), text })),
+      .map(({ atUs, text }) => ({ afterMs: afterMs(atUs), clusterAfterMs: clusterAfterMs(atUs), text })),
     problems,
     earlierProblems
   }

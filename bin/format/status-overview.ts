@@ -32,11 +32,19 @@ const mib = 1 << 20
 const remappedPortsMax = 6 // `--all` shows more.
 
 export function renderOverview(status: ClusterStatusReport, width = 80, dataDir = dataDirDefault): string {
-  const { id, pid, uptimeMs, memory, api, etcd, keptIn, kubeconfig, clusterTime, timeScale, leaders } = status
+  const { id, pid, memory, api, etcd, keptIn, kubeconfig, clusterTime, timeScale, leaders } = status
   const problems = problemLines(status.problems, width - labelWidth, dataDir)
   const hint = versionHint(status.actors)
   const lines: [label: string, words: readonly string[]][] = [
-    ['cluster', [id, `up ${formatDuration(uptimeMs)}`, `pid ${pid}`, `${Math.round(memory.rssBytes / mib)} MiB`]],
+    [
+      'cluster',
+      [
+        id,
+        `up ${formatDuration(status.clusterUptimeMs ?? status.uptimeMs)}`,
+        `pid ${pid}`,
+        `${Math.round(memory.rssBytes / mib)} MiB`
+      ]
+    ],
     ['kubernetes', [status.kubernetesVersion ?? []].flat()],
     ['api', status.advertised === undefined ? [api] : [api, status.advertised]],
     // The endpoints stay on one line, so that the user can copy them.

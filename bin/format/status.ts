@@ -14,7 +14,7 @@ export function renderStatus(status: ClusterStatusReport): string {
   const { machines, threads, actors, leaders, cuts } = status
   const sections = [
     [
-      `cluster      ${status.id}   pid ${status.pid}   up ${formatDuration(status.uptimeMs)}   ${Math.round(status.memory.rssBytes / mib)} MiB`,
+      `cluster      ${status.id}   pid ${status.pid}   up ${formatDuration(status.clusterUptimeMs ?? status.uptimeMs)}   ${Math.round(status.memory.rssBytes / mib)} MiB`,
       ...(status.kubernetesVersion === undefined ? [] : [`kubernetes   ${status.kubernetesVersion}`]),
       `api          ${status.api}${status.advertised === undefined ? '' : `   ${status.advertised}`}`,
       ...(status.etcd.length === 0 ? [] : [`etcd         ${status.etcd.join(',')}`]),

@@ -49,7 +49,7 @@ export async function watchStatus(options: CommandOptions): Promise<void> {
       const now = withProblems(latest, objects, reader.deletedPodUids)
       printer.update(
         now,
-        changesBetween(status, now).map(text => `${new Date().toTimeString().slice(0, 8)}  ${text}`)
+        changesBetween(status, now).map(text => `${new Date(now.clusterTime).toTimeString().slice(0, 8)}  ${text}`)
       )
       status = now
     }

@@ -20,6 +20,8 @@ export interface ClusterStatus {
   /** The kabuki processes in this cluster. Absent if its keys were never exported. */
   readonly members?: readonly MemberLine[]
   readonly uptimeMs: number
+  /** The uptime on the cluster's clock. Absent if an earlier release started the cluster. */
+  readonly clusterUptimeMs?: number
   readonly clusterTime: string // The time on the cluster clock, in RFC 3339 format.
   readonly timeScale: number
   readonly memory: { readonly rssBytes: number }

@@ -70,6 +70,7 @@ export class Runtime implements ThreadDirectory {
   readonly id = nanoid()
   readonly dataDir: string
   readonly clock: ClusterClock
+  readonly startedClusterMs: number
   readonly #clockShared = new SharedArrayBuffer(clockBytes)
   readonly portMemory: SharedArrayBuffer
   readonly #ports: HostPorts
@@ -104,6 +105,7 @@ export class Runtime implements ThreadDirectory {
     this.#log = new LogFile(this.#logFile(mainThread))
     this.clock = new ClusterClock(this.#clockShared)
     this.clock.set(options.clusterMs ?? Date.now(), options.scale ?? 1)
+    this.startedClusterMs = this.clock.nowMs()
     this.archive = options.isTraced === true ? new TraceArchive(() => this.#main.tracer?.nowUs() ?? 0) : undefined
     this.historyMemory = options.keepsHistory === true ? new SharedArrayBuffer(historyMemoryBytes) : undefined
     this.outages = new PowerOutages(this.where, this.facts, this.archive)

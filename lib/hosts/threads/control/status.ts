@@ -39,6 +39,7 @@ export async function collectClusterStatus(cluster: StatusSource): Promise<Clust
     keptIn: cluster.keptIn,
     ...(members && { members }),
     uptimeMs: performance.now() - cluster.startedMs,
+    clusterUptimeMs: Math.max(0, runtime.clock.nowMs() - runtime.startedClusterMs),
     clusterTime: new Date(runtime.clock.nowMs()).toISOString(),
     timeScale: runtime.clock.scale,
     memory: { rssBytes: process.memoryUsage.rss() },

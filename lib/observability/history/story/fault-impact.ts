@@ -3,7 +3,7 @@
 
 import type { Problem } from '../../../kubernetes/health/index.js'
 import type { ActionRecord, ActorRecord, TraceRecord } from '../../../runtime/trace/index.js'
-import { ClusterHistory } from '../cluster/index.js'
+import { ClusterHistory, type ClusterTime } from '../cluster/index.js'
 import type { Step } from '../why/index.js'
 import { problemsAt } from './cluster-problems.js'
 import { findFault } from './event-causes.js'
@@ -23,6 +23,8 @@ interface WriteProbe {
 
 /** All times are in trace time. */
 export interface FaultImpact {
+  /** Converts these times to the cluster's. */
+  readonly time: ClusterTime
   readonly fromUs: number
   /** False if the action healed a fault. */
   readonly isHarm: boolean
@@ -34,7 +36,8 @@ export interface FaultImpact {
   readonly untilUs: number
   readonly sentences: readonly Sentence[]
   /**
-   * When another component first reacted. A reaction whose recorded causes are other faults or requests does not count.
+   * When a component first reacted, if only by exiting. A reaction whose recorded causes are other faults or requests
+   * does not count.
    */
   readonly noticedUs: number | undefined
   /** Whether an election ran or something was marked unhealthy since the fault began, whatever the cause. */
@@ -58,6 +61,8 @@ const settleUs = 1_500_000
 const writeWaitUs = 10_000_000
 const electionEvents: ReadonlySet<StoryEvent['what']> = new Set(['orphaned', 'leads'])
 const podLossEvents: ReadonlySet<StoryEvent['what']> = new Set(['lacking', 'failing', 'givenUp'])
+/** These faults make their targets exit, so such an exit is not a reaction. */
+const stoppingActions = new Set(['kill', 'stop', 'shutdown', 'terminate', 'crash', 'corrupt-disk'])
 const podActors = new Set(['kubelet', 'containers', 'container', 'runc'])
 
 export class FaultImpactTracker {
@@ -87,11 +92,16 @@ export class FaultImpactTracker {
   ): FaultImpact {
     const { atUs: fromUs, isHarm } = action
     const untilUs = Math.max(fromUs, knownUs)
-    const { mayElect, affectsPods } = faultScopeOf(action, this.history.actorsAt(fromUs - 1), write)
+    const { mayElect, affectsPods, addresses } = faultScopeOf(action, this.history.actorsAt(fromUs - 1), write)
+    const givesUp = (event: StoryEvent): boolean => {
+      if (event.what !== 'deposed' && event.what !== 'died') return false
+      return addresses.has(event.address) ? !stoppingActions.has(action.deed) : event.what === 'deposed'
+    }
     // Missing pods count as a reaction only if the fault affects pods, because workloads in a busy cluster lack pods
     // all the time.
     const isReaction = (event: StoryEvent): boolean =>
       electionEvents.has(event.what) ||
+      givesUp(event) ||
       (event.what === 'node' && !event.isReady && !event.isNew) ||
       (affectsPods && podLossEvents.has(event.what))
     const eventsSince = this.#story.events().filter(({ atUs }) => atUs >= fromUs)
@@ -107,6 +117,7 @@ export class FaultImpactTracker {
     const faultEndUs =
       endUs === undefined || lacksWrite ? undefined : Math.max(endUs, write.isAffected ? (write.atUs ?? 0) : 0)
     return {
+      time: this.history.time,
       fromUs,
       isHarm,
       mayElect: isHarm && mayElect,
@@ -172,7 +183,7 @@ function faultScopeOf(
   { targets, deed }: ActionRecord,
   actors: readonly ActorRecord[],
   write: WriteProbe
-): { readonly mayElect: boolean; readonly affectsPods: boolean } {
+): { readonly mayElect: boolean; readonly affectsPods: boolean; readonly addresses: ReadonlySet<string> } {
   // A disk fault targets a machine, but affects only its store.
   const exposed = deed.endsWith('-disk') ? actors.filter(isStore) : actors
   const affected = exposed.filter(({ address, thread }) =>
@@ -182,6 +193,7 @@ function faultScopeOf(
   // A fault on a node's link also names a control plane machine, but neither writes nor elections use that link.
   const isNodeLink = !write.isAffected && !targets.some(target => target.includes('/'))
   return {
+    addresses: new Set(affected.map(({ address }) => address)),
     mayElect:
       !isNodeLink &&
       (affected.some(claimsLeadership) || (affectedStores > 0 && 2 * affectedStores >= actors.filter(isStore).length)),

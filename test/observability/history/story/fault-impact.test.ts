@@ -1,7 +1,7 @@
 // Tests the four milestones in a fault's impact report, and the text for milestones that are never reached.
 
 import t from 'tap'
-import { milestoneLines, verdictLines } from '../../../../bin/format/fault-report.js'
+import { FaultReportLines, faultReportJson, milestoneLines, verdictLines } from '../../../../bin/format/fault-report.js'
 import { type FaultImpact, FaultImpactTracker, isSettled } from '../../../../lib/observability/history/story/index.js'
 import type { ActionRecord, TraceRecord } from '../../../../lib/runtime/trace/index.js'
 
@@ -199,4 +199,38 @@ t.test('the cluster has not recovered while a container of a deleted pod runs', 
   t.strictSame(problemsAfter(...replaced), ['a still runs the deleted pod default/db-0'])
   const exitUs = faultUs + 2_000 * ms
   t.equal(impactOf([...replaced, container(exitUs, 'old', { exited: true })], faultUs, heal).recoveredUs, exitUs)
+})
+
+t.test('the report shows the time of the cluster if the clock is advanced, and the JSON has both times', async t => {
+  const clock = (atUs: number, aheadMs: number): TraceRecord => ({
+    what: 'clock',
+    atUs,
+    clusterMs: atUs / ms + aheadMs,
+    scale: 1
+  })
+  const impact = impactOf([clock(0, 0), ...election, clock(faultUs + 100 * ms, 60_000), restart])
+  t.strictSame(reportLines(impact).slice(1), [
+    'new leader after 6 ms: b/store',
+    'first write after 9 ms',
+    'recovered after 1 min'
+  ])
+  t.match(new FaultReportLines().next(impact, true).at(-1), /^ +1 min {2}a/)
+  t.hasStrict(faultReportJson(impact), { allWellAfterMs: 300, clusterAllWellAfterMs: 60_300 })
+})
+
+t.test('a component that exits has noticed the fault, unless the fault killed it', async t => {
+  const scheduler = (atUs: number, machine: string, state = 'running'): TraceRecord =>
+    ({ ...actorFacts(atUs, `${machine}/scheduler`, 'scheduler', { leader: true }), state }) as TraceRecord
+  const records = [scheduler(9, 'a'), scheduler(faultUs + 11 * ms, 'a', 'down'), scheduler(faultUs + 35 * ms, 'b')]
+  for (const [deed, target, afterMs] of [
+    ['kill', 'a/apiserver', 11],
+    ['partition', 'a', 11],
+    ['kill', 'a/scheduler', 35],
+    ['kill', 'a', 35]
+  ] as const)
+    t.equal(
+      impactOf(records, null, { ...kill, deed, targets: [target] }).noticedUs,
+      faultUs + afterMs * ms,
+      `${deed} ${target}`
+    )
 })
