@@ -98,16 +98,14 @@ for (const [component, source] of [
     )
   })
 
-  t.test(`advancing the clock does not depose a ${component} that is running, paused or cut off`, async t => {
+  t.test(`advancing the clock deposes a ${component} that is paused, but not one that is running`, async t => {
     const cluster = new Cluster(withStandbys)
     const first = leaseOf(cluster, component).holderIdentity
-    for (const action of ['pause', 'partition', 'cut']) {
-      cluster.inject(action, action === 'pause' ? first : ['control-0', 'control-1'], { forMs: 5_000 })
-      cluster.wait(1)
-      cluster.advanceClock(60)
-      cluster.wait(10)
-      t.equal(leaseOf(cluster, component).holderIdentity, first, action)
-    }
+    cluster.advanceClock(60)
+    t.equal(leaseOf(cluster, component).holderIdentity, first)
+    cluster.inject('pause', first, { forMs: 5_000 })
+    cluster.advanceClock(60)
+    t.not(leaseOf(cluster, component).holderIdentity, first)
   })
 }
 

@@ -49,7 +49,8 @@ export class Cluster {
   }
 
   advanceClock(seconds: number): void {
-    this.resultOf(this.host.advanceClock(seconds * 1000))
+    this.host.passTime(seconds * 1000)
+    this.wait(seconds)
   }
 
   /** Sends one request to one API server, without retries. */

@@ -30,6 +30,7 @@ import {
   podInfoOf,
   type TopologyQuery
 } from '../index.js'
+import type { AdvancedTime } from './advanced-time.js'
 import { SimulatedApiRules } from './api-rules.js'
 import { type PlannedMachine, type SimulatedClusterSpec, supervisorOf } from './cluster-spec.js'
 import { SimulatedComponentFaults } from './component-faults.js'
@@ -39,6 +40,7 @@ import { deferFlow, runSteps } from './virtual-time-generator-runner.js'
 
 export interface SimulatedHostOptions {
   readonly world: World
+  readonly advancedTime: AdvancedTime
   /** The client through which the host sends messages. It runs on a machine that faults do not affect. */
   readonly client: SimClient
   readonly spec: SimulatedClusterSpec
@@ -61,6 +63,15 @@ interface Supervisor {
 
 const replyTimeoutMs = 3_000
 
+/** Runs the steps when the timer fires. Returns a function that cancels that. */
+function schedule(setTimer: (run: () => void) => void, steps: () => FaultSteps<unknown>): () => void {
+  let isCancelled = false
+  setTimer(() => void (isCancelled || runSteps(steps(), () => {})))
+  return () => {
+    isCancelled = true
+  }
+}
+
 export class SimulatedHost implements FaultHost {
   readonly #options: SimulatedHostOptions
   readonly #machines: readonly PlannedMachine[]
@@ -82,7 +93,8 @@ export class SimulatedHost implements FaultHost {
     )
     this.#rules = new SimulatedApiRules(world, client, this.#machines)
     this.#kubelets = new KubeletConditions({
-      after: (delayMs, steps) => this.after(delayMs, steps),
+      // A node's shutdown belongs to the cluster, so it continues during an advance.
+      after: (delayMs, steps) => schedule(run => world.at(world.nowMs + delayMs, run), steps),
       perform: work => this.#runFlow(work),
       clusterMs: () => world.cluster.readAt(world.timeline.nowUs),
       powerOff
@@ -94,11 +106,7 @@ export class SimulatedHost implements FaultHost {
   }
 
   after(delayMs: number, steps: () => FaultSteps<unknown>): () => void {
-    let isCancelled = false
-    this.#options.world.at(this.nowMs() + delayMs, () => void (isCancelled || runSteps(steps(), () => {})))
-    return () => {
-      isCancelled = true
-    }
+    return schedule(run => this.#options.advancedTime.after(delayMs, run), steps)
   }
 
   record(entry: FaultEntry): void {

@@ -30,6 +30,7 @@ import {
   Injector,
   NoLeaderError
 } from '../index.js'
+import { AdvancedTime } from './advanced-time.js'
 import type { SimulatedClusterSpec } from './cluster-spec.js'
 import { SimulatedHost } from './injector-backend.js'
 import { runSteps } from './virtual-time-generator-runner.js'
@@ -58,6 +59,7 @@ const electionPollMs = 20
 export class SimulatedCluster {
   readonly world: World
   readonly injector: Injector
+  readonly advancedTime: AdvancedTime
   readonly network: SimulatedNetwork
   readonly #client: SimClient
   readonly #host: SimulatedHost
@@ -99,8 +101,10 @@ export class SimulatedCluster {
     this.#observer = observer
     this.#client = world.newClient(clientAddress)
     this.#apiOf = ctx => new ApiClient(ctx, { apiservers, fieldManager: 'kabuki', timeoutMs: apiTimeoutMs })
+    this.advancedTime = new AdvancedTime(world)
     this.#host = new SimulatedHost({
       world,
+      advancedTime: this.advancedTime,
       client: this.#client,
       spec,
       apiOf: this.#apiOf,

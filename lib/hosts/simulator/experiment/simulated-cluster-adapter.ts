@@ -221,7 +221,18 @@ export class SimulatedHost implements ExperimentHost {
     return { done: true, value: explain(causes, subject.object, { components, nowMs: cluster.readAt(timeline.nowUs) }) }
   }
 
-  advanceClock(byMs: number): PendingResult<unknown> {
+  waitedMs(): number {
+    return this.cluster.advancedTime.waitedMs
+  }
+
+  passTime(byMs: number): PendingResult<undefined> {
+    const passed = { done: false, value: undefined }
+    this.cluster.advancedTime.advance(byMs, () => Object.assign(passed, { done: true }))
+    return passed
+  }
+
+  /** This shortcut moves only the time of day, so timeouts and elections do not follow it. */
+  advanceClock(byMs: number): PendingResult<undefined> {
     const { world } = this.cluster
     const advanced = { done: false, value: undefined }
     world.advanceCluster(byMs)

@@ -13,8 +13,12 @@ import type { Probe, ProbeCallResult } from '../probe/index.js'
 
 export interface ExperimentHost {
   readonly name: 'threads' | 'simulator'
-  /** Returns monotonic time, which is not affected by changes to the cluster's clock. */
+  /** Returns the host's time, which is real or virtual. `advanceClock` does not move it. */
   nowMs(): number
+  /** Returns `nowMs` without the time that `passTime` let pass. This is present if `passTime` is. */
+  waitedMs?(): number
+  /** How much faster than the host's time the cluster's clock runs. The default is 1. */
+  readonly timeScale?: number
   /** Sends an API request as the administrator. */
   request(call: ApiCall, timeoutMs: number): PendingResult<ApiResult<unknown>>
   /** Passes each event to the callback until the watch ends or times out. */
@@ -26,7 +30,10 @@ export interface ExperimentHost {
   topology(query: TopologyQuery): PendingResult<FaultTopology>
   inject(fault: Fault): PendingResult<Injected>
   faults(): PendingResult<FaultList>
-  advanceClock(byMs: number): PendingResult<unknown>
+  /** Moves the cluster's clock ahead of the host's time. */
+  advanceClock(byMs: number): PendingResult<AdvanceResult | undefined>
+  /** Lets the host's time pass, but not for the durations of faults. This is absent if the time is real. */
+  passTime?(byMs: number): PendingResult<undefined>
   /** Answers as `kabuki why` does. It fails if the record has no change of the object. */
   why?(target: string, namespace: string): PendingResult<Explanation>
   /** Calls a Service once, from inside the cluster. */
@@ -47,6 +54,11 @@ export interface ExperimentHost {
   exec?(command: ContainerCommand): PendingResult<ContainerCommandResult>
   /** Has a long-lived process in a container perform operations. This is present if `exec` is. */
   perform?(batch: ClientBatch): PendingResult<ClientBatchResult>
+}
+
+export interface AdvanceResult {
+  /** What could not follow the clock. A cluster of an earlier release does not report that. */
+  readonly warnings?: readonly string[]
 }
 
 export interface ContainerCommand {
@@ -117,6 +129,13 @@ export function* awaitResult<V>(pending: PendingResult<V>, path?: string): Task<
 
 export function* sleep(host: Pick<ExperimentHost, 'nowMs'>, forMs: number): Task<void> {
   for (const deadlineMs = host.nowMs() + forMs; host.nowMs() < deadlineMs; ) yield
+}
+
+/** Returns a test of whether a duration from the experiment file is over. A `clock` step does not shorten it. */
+export function startDeadline(host: Pick<ExperimentHost, 'nowMs' | 'waitedMs'>, forMs: number): () => boolean {
+  const waitedMs = (): number => host.waitedMs?.() ?? host.nowMs()
+  const deadlineMs = waitedMs() + forMs
+  return () => waitedMs() >= deadlineMs
 }
 
 /**

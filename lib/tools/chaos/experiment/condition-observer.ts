@@ -8,7 +8,14 @@
 import { type ApiResult, isExpired } from '../../../kubernetes/client/index.js'
 import { objectKey } from '../../../kubernetes/object/index.js'
 import { describeApiError, type ExperimentApiClient, type ListedObjects, listPath } from './api-client.js'
-import { awaitResult, type ExperimentHost, ExperimentRunError, sleep, type Task } from './cluster-interface.js'
+import {
+  awaitResult,
+  type ExperimentHost,
+  ExperimentRunError,
+  sleep,
+  startDeadline,
+  type Task
+} from './cluster-interface.js'
 import {
   type ComponentSelection,
   type ConditionItem,
@@ -45,9 +52,9 @@ export class ConditionObserver {
 
   /** Polls until the result's `holds` equals `expected`, or the time is up. */
   *pollUntil(check: () => Task<ConditionResult>, expected: boolean, forMs: number): Task<ConditionResult> {
-    for (const deadlineMs = this.#host.nowMs() + forMs; ; yield* sleep(this.#host, pollIntervalMs)) {
+    for (const isOver = startDeadline(this.#host, forMs); ; yield* sleep(this.#host, pollIntervalMs)) {
       const result = yield* check()
-      if (result.holds === expected || this.#host.nowMs() >= deadlineMs) return result
+      if (result.holds === expected || isOver()) return result
     }
   }
 

@@ -115,7 +115,7 @@ export class DiagnosisRecorder {
     const isLost = ({ kind, atMs, untilMs }: Incident): boolean =>
       kind === 'node' &&
       untilMs + 1_000 >= (end?.atMs ?? 0) &&
-      untilMs - atMs + executor.clockAdvanceSince(startedMs + atMs) > evictionMs
+      untilMs - atMs + executor.clockSteps.skippedMsSince(startedMs + atMs) > evictionMs
     const diagnosis = diagnose({
       incidents,
       isSimulated: this.#context.host.name === 'simulator',

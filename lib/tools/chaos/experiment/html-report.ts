@@ -1,11 +1,13 @@
 // Renders experiment runs as one HTML page. It begins with the verdict and the findings, and then plots latency and
-// failures over time, with the faults as bands.
+// failures over time, with the faults as bands. Its times are the cluster's.
 //
 // The page is self-contained, has no scripts, and escapes all text.
 
 import { escapeHtml, formatDuration } from '../../../runtime/std/index.js'
 import { findingsHtml, type Judgement, verdictWords } from '../../findings/index.js'
+import { type ClockAdvance, describeFailurePeriod, type RunClock, toClusterMs } from '../probe/index.js'
 import { type ExperimentReport, reportLines } from './report.js'
+import { layOutTimeAxis, type TimeAxis } from './time-axis.js'
 import { type FaultPeriod, formatSeconds, type Sample, type Timeline, type TimelineSeries } from './timeline.js'
 
 export interface HtmlReport {
@@ -37,6 +39,7 @@ table { border-collapse: collapse } th, td { text-align: left; vertical-align: t
 figure { margin: 1rem 0; overflow-x: auto } figure > svg { min-width: 40rem } figcaption span { margin-left: 1.2rem; color: var(--faint) }
 text { fill: var(--faint); font-size: 12px } line { stroke: var(--line) }
 .band { fill: var(--band); fill-opacity: 0.15; stroke: var(--band); stroke-opacity: 0.4 } .band-number, li::marker { fill: var(--band); color: var(--band); font-weight: bold }
+.fold, .advance { stroke: var(--faint) } .fold { fill: var(--back); fill-opacity: 0.8; stroke-dasharray: 3 3 } .advance { fill: none }
 .succeeded { fill: var(--call); opacity: 0.7 } .failed { stroke: var(--warn); stroke-width: 1.5 } .lost, .nonlinearizable { fill: var(--bad); stroke: var(--back) }
 `
 
@@ -50,7 +53,8 @@ const markers = {
 const plot = { width: 960, height: 230, left: 56, right: 940, top: 20, bottom: 204 }
 const digitWidth = 8
 const bandWidthMin = 3
-const timeLabelsMax = 12
+const letterWidth = 9
+const listedPeriodsMax = 5
 const textWidth = 110
 
 export function renderHtmlReport({ title, judgement, remarks = [], table, tableNotes = [], runs }: HtmlReport): string {
@@ -85,43 +89,76 @@ function renderRun(run: ExperimentReport, title: string, isOnlyRun: boolean): st
   return `<section>
 <h2>${heading === title ? 'Timeline' : `${escapeHtml(heading)} <span class="result-${result}">${verdictWords[result]}</span>`}</h2>
 ${workload === undefined ? '' : `<p>${escapeHtml(workload.summary)}</p>`}
-${timeline === undefined ? '' : renderTimeline(timeline)}
+${timeline === undefined ? '' : renderTimeline(timeline, run)}
 <details${isOnlyRun ? ' open' : ''}><summary>Full report</summary><pre>${escapeHtml(reportLines(run, textWidth).slice(1).join('\n').trim())}</pre></details>
 </section>`
 }
 
-const describePeriod = ({ description, atMs, untilMs }: FaultPeriod): string =>
-  escapeHtml(`${[...new Set([atMs, untilMs].map(formatSeconds))].join(' to ')}: ${description}`)
+const describeSpan = (clock: RunClock, atMs: number, untilMs: number): string =>
+  [...new Set([atMs, untilMs].map(ms => formatSeconds(toClusterMs(clock, ms))))].join(' to ')
 
-function renderTimeline({ faults, series }: Timeline): string {
+const describePeriod = (clock: RunClock, { description, atMs, untilMs }: FaultPeriod): string =>
+  escapeHtml(`${describeSpan(clock, atMs, untilMs)}: ${description}`)
+
+function describeAdvance(clock: RunClock, { atMs, untilMs, byMs, isSkipped }: ClockAdvance): string {
+  const remark = isSkipped ? '. No probe called during that time, so the charts fold it' : ''
+  return `${describeSpan(clock, atMs, untilMs)}: the clock advanced by ${formatDuration(byMs)}${remark}`
+}
+
+/** A folded advance covers the bands behind it. Any other is a bracket above the calls that were made during it. */
+function renderAdvance(clock: RunClock, advance: ClockAdvance, { xOf }: TimeAxis): string {
+  const x = xOf(advance.atMs)
+  const width = xOf(advance.untilMs) - x
+  const title = `<title>${describeAdvance(clock, advance)}</title>`
+  const shape = advance.isSkipped
+    ? `<rect class="fold" x="${x}" y="${plot.top}" width="${width}" height="${plot.bottom - plot.top}">${title}</rect>`
+    : `<path class="advance" d="M${x} ${plot.top + 8}v-8h${width}v8">${title}</path>`
+  const text = `+${formatDuration(advance.byMs)}`
+  if (width < text.length * letterWidth) return shape
+  return `${shape}<text x="${x + width / 2}" y="${plot.top + 14}" text-anchor="middle">${text}</text>`
+}
+
+function renderTimeline({ faults, series }: Timeline, { clock, probes }: ExperimentReport): string {
   const times = [
-    ...faults.map(({ untilMs }) => untilMs),
+    ...[...faults, ...clock.advances].map(({ untilMs }) => untilMs),
     ...series.flatMap(({ samples }) => samples.map(({ atMs }) => atMs))
   ]
-  const [fromMs, toMs] = [Math.min(0, ...times), Math.max(1_000, ...times)]
-  const xOf = (ms: number): number =>
-    Math.round(plot.left + ((ms - fromMs) / (toMs - fromMs)) * (plot.right - plot.left))
+  const range = { fromMs: Math.min(0, ...times), toMs: Math.max(1_000, ...times), left: plot.left, right: plot.right }
+  const axis = layOutTimeAxis(clock, range)
+  const { xOf } = axis
   let numberX = 0
   const bands = faults.map((fault, index) => {
     const [x, width] = [xOf(fault.atMs), Math.max(bandWidthMin, xOf(fault.untilMs) - xOf(fault.atMs))]
     // The numbers of close faults must not overlap.
     numberX = Math.max(x, numberX + digitWidth * (String(index).length + 0.5))
     const band = `<rect class="band" x="${x}" y="${plot.top}" width="${width}" height="${plot.bottom - plot.top}">`
-    return `${band}<title>${describePeriod(fault)}</title></rect><text class="band-number" x="${numberX}" y="${plot.top - 6}">${index + 1}</text>`
+    return `${band}<title>${describePeriod(clock, fault)}</title></rect><text class="band-number" x="${numberX}" y="${plot.top - 6}">${index + 1}</text>`
   })
-  const stepSeconds =
-    [1, 2, 5, 10, 30, 60, 300, 600].find(step => step * 1000 * timeLabelsMax >= toMs - fromMs) ?? 3_600
-  const labels = Array.from(
-    { length: Math.floor(toMs / 1000 / stepSeconds) + 1 },
-    (_, index) => index * stepSeconds
-  ).map(seconds => `<text x="${xOf(seconds * 1000)}" y="${plot.bottom + 20}" text-anchor="middle">${seconds}s</text>`)
-  const charts = series.map(one => renderChart(one, xOf, [...bands, ...labels].join('')))
-  const list = `<ol>${faults.map(fault => `<li>${describePeriod(fault)}</li>`).join('')}</ol>`
-  return `${charts.join('\n') || '<p>Add a probe or a workload to see latency and failures over time.</p>'}\n${list}`
+  const advances = clock.advances.map(advance => renderAdvance(clock, advance, axis))
+  const labels = axis.labels.map(
+    ({ x, text }) => `<text x="${x}" y="${plot.bottom + 20}" text-anchor="middle">${text}</text>`
+  )
+  const charts = series.map(one => renderChart(one, clock, xOf, [...bands, ...advances, ...labels].join('')))
+  const failures = probes.flatMap(({ name, periods }) =>
+    periods
+      .filter(({ outageCount }) => outageCount > 1)
+      .slice(0, listedPeriodsMax)
+      .map(period => escapeHtml(`${name} ${describeFailurePeriod(period)}`))
+  )
+  const list = (tag: string, items: readonly string[]): string =>
+    items.length === 0 ? '' : `<${tag}>${items.map(item => `<li>${item}</li>`).join('')}</${tag}>`
+  const faultItems = faults.map(fault => describePeriod(clock, fault))
+  const otherItems = [...failures, ...clock.advances.map(advance => describeAdvance(clock, advance))]
+  return `${charts.join('\n') || '<p>Add a probe or a workload to see latency and failures over time.</p>'}\n${list('ol', faultItems)}${list('ul', otherItems)}`
 }
 
 /** Draws each call at its start time and its latency, which has a logarithmic scale. */
-function renderChart({ name, samples }: TimelineSeries, xOf: (ms: number) => number, background: string): string {
+function renderChart(
+  { name, samples }: TimelineSeries,
+  clock: RunClock,
+  xOf: (ms: number) => number,
+  background: string
+): string {
   const decades = Math.ceil(Math.log10(Math.max(100, ...samples.map(({ tookMs }) => tookMs))))
   const yOf = (ms: number): number =>
     Math.round(plot.bottom - (Math.log10(Math.max(1, ms)) / decades) * (plot.bottom - plot.top))
@@ -138,7 +175,7 @@ function renderChart({ name, samples }: TimelineSeries, xOf: (ms: number) => num
         `<span><svg width="16" height="14"><path class="${outcome}" d="M8 8${shape}"/></svg> ${total} ${label}</span>`
       )
     for (const { atMs, tookMs, detail, count } of matching) {
-      const text = `${formatSeconds(atMs)}: ${label}, took ${formatDuration(tookMs)}${count > 1 ? ` (the slowest of ${count})` : ''}\n${detail}`
+      const text = `${formatSeconds(toClusterMs(clock, atMs))}: ${label}, took ${formatDuration(tookMs)}${count > 1 ? ` (the slowest of ${count})` : ''}\n${detail}`
       points.push(
         `<path class="${outcome}" d="M${xOf(atMs)} ${yOf(tookMs)}${shape}"><title>${escapeHtml(text.trim())}</title></path>`
       )

@@ -5,6 +5,7 @@ export { ExperimentApiClient } from './api-client.js'
 export { isProberMessage } from './call-tracer.js'
 export { rejectHostAccess, rejectUnsimulatedOptions } from './cluster-field-parser.js'
 export type {
+  AdvanceResult,
   ApiCall,
   ContainerCommand,
   ContainerCommandResult,

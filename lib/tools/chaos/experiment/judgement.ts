@@ -64,7 +64,7 @@ const workloadFindings = ({ observed, check }: WorkloadReport, where: string): F
 
 /** Every failed check gives at least one finding. */
 function findingsOf(check: ExperimentCheck, { file, diagnosis, workload }: ExperimentReport): Finding[] {
-  const { group, name, detail, tookMs } = check
+  const { group, name, detail, clusterTookMs } = check
   const where = experimentName(file)
   const causes = diagnosis?.causes.filter(({ isAvoidable }) => isAvoidable) ?? []
   if (group === 'diagnosis' && causes.length > 0) return causes.map(cause => causeFinding(cause, where))
@@ -75,7 +75,7 @@ function findingsOf(check: ExperimentCheck, { file, diagnosis, workload }: Exper
   )
   if (blockers.length > 0) return blockers.map(cause => causeFinding(cause, where))
   const evidence = [[`${where}: ${detail}`, ...(diagnosis?.unhealthyPods ?? [])].join('\n')]
-  const title = `"${name}" failed${group === 'probe' ? '' : ` after ${formatDuration(tookMs)}`}.`
+  const title = `"${name}" failed${group === 'probe' ? '' : ` after ${formatDuration(clusterTookMs)}`}.`
   // With a diagnosis, the steps are usually generated: they wait for all workloads at once, and the node is a matter of
   // chance.
   const cause = findingId(group, diagnosis === undefined ? name : name.replace(/worker-\d+/g, 'node'))

@@ -7,7 +7,7 @@ import { workloadRemarks } from './workload/workload-report.js'
 export function formatJunitReport({
   file,
   question,
-  tookMs,
+  clusterTookMs,
   checks,
   workload,
   notes,
@@ -25,12 +25,19 @@ export function formatJunitReport({
     ...notes,
     ...warnings.map(warning => `warning: ${warning}`)
   ]
-  return formatJunitXml(question || file, tookMs, cases, output.join('\n'))
+  return formatJunitXml(question || file, clusterTookMs, cases, output.join('\n'))
 }
 
-function toTestCase({ group, name, line, result, excuse, tookMs, detail }: ExperimentCheck, file: string): TestCase {
+function toTestCase(check: ExperimentCheck, file: string): TestCase {
+  const { group, name, line, result, excuse, clusterTookMs, detail } = check
   // The line number gives identical steps distinct names.
-  const attributes = { classname: file, name: `${group}, line ${line}: ${name}`, file, line, time: tookMs / 1000 }
+  const attributes = {
+    classname: file,
+    name: `${group}, line ${line}: ${name}`,
+    file,
+    line,
+    time: clusterTookMs / 1000
+  }
   if (excuse !== undefined) return { attributes, result: 'skipped', message: `${excuse}: ${detail}` }
   if (result === 'failed') return { attributes, result: 'failure', message: detail, text: `${file}:${line}: ${detail}` }
   return result === 'passed' ? { attributes, result, text: detail } : { attributes, result }

@@ -9,6 +9,7 @@ import {
   type ProbeCallResult,
   pauseWarnings,
   probeIntervalMs,
+  type RunClock,
   withBaseline
 } from '../probe/index.js'
 import { CallTracer } from './call-tracer.js'
@@ -34,6 +35,8 @@ export interface ProberRunState {
   readonly startedMs: number
   readonly disruptions: readonly Disruption[]
   isFinished(): boolean
+  /** No call starts while time is skipped, because it would stand for an unknown part of that time. */
+  isSkippingTime?(): boolean
 }
 
 const failedCallsMax = 100_000
@@ -80,9 +83,9 @@ export class ExperimentProber {
   }
 
   /** Returns warnings about what the probe could not detect in a run with these steps. */
-  warnings(steps: readonly ActionStep[]): string[] {
+  warnings(steps: readonly ActionStep[], clock?: RunClock): string[] {
     const { name, call, latencyMs } = this.probe
-    const warnings = [...this.stats.report().warnings]
+    const warnings = [...this.stats.report(clock).warnings]
     const actions = steps.flatMap(step => (step.verb === 'fault' ? [step.fault.action] : []))
     if (typeof call !== 'string') warnings.push(...pauseWarnings(call, actions))
     if (this.#host.name === 'simulator') {
@@ -126,7 +129,8 @@ export class ExperimentProber {
     }
   }
 
-  *#makeCalls({ startedMs, isFinished, disruptions }: ProberRunState, tracer: CallTracer | undefined): Task<boolean> {
+  *#makeCalls(state: ProberRunState, tracer: CallTracer | undefined): Task<boolean> {
+    const { startedMs, isFinished, isSkippingTime, disruptions } = state
     const pendingCalls: {
       readonly atMs: number
       readonly task: Task<ProbeCallResult>
@@ -135,7 +139,7 @@ export class ExperimentProber {
     for (let dueMs = 0; pendingCalls.length > 0 || !isFinished(); yield) {
       while (pendingCalls.length === 0 && this.#host.nowMs() - startedMs < dueMs - 0.5 && !isFinished()) yield
       const atMs = Math.round(this.#host.nowMs() - startedMs)
-      if (atMs >= dueMs && !isFinished()) {
+      if (atMs >= dueMs && !isFinished() && isSkippingTime?.() !== true) {
         if (pendingCalls.filter(({ response }) => response === undefined).length < inFlightCallsMax)
           pendingCalls.push({ atMs, task: this.#call() })
         dueMs = atMs - (atMs % this.probe.everyMs) + this.probe.everyMs

@@ -3,10 +3,10 @@
 import { warningLine } from '../../../faults/index.js'
 import { formatDuration, toPrintable, wrapText } from '../../../runtime/std/index.js'
 import { acceptedLines, type Judgement, unwrappedFieldLines, type Verdict } from '../../findings/index.js'
-import { formatProbeReport, type ProbeReport } from '../probe/index.js'
+import { formatProbeReport, type ProbeReport, plainClock, type RunClock } from '../probe/index.js'
 import type { ExperimentDiagnosis } from './diagnosis-recorder.js'
 import type { ProbeWithBounds } from './experiment.js'
-import type { Timeline } from './timeline.js'
+import { formatSeconds, type Timeline } from './timeline.js'
 import { formatBounds, isBounded, isWithin } from './value-parsers.js'
 import { type WorkloadReport, workloadLines } from './workload/workload-report.js'
 
@@ -18,8 +18,13 @@ export interface ExperimentReport {
   readonly answer: string
   readonly host: 'threads' | 'simulator'
   readonly seed: number
-  /** The duration of the run. All times in the report are measured from the first step. */
+  /**
+   * The duration of the run. All times in the report are measured from the first step. They are the host's, which are
+   * real or virtual, unless their name begins with `cluster`.
+   */
   readonly tookMs: number
+  readonly clusterTookMs: number
+  readonly clock: RunClock
   readonly checks: readonly ExperimentCheck[]
   readonly probes: readonly (ProbeReport & { readonly name: string })[]
   /** This is present if the experiment has a workload, and the run reached its final read. */
@@ -47,9 +52,14 @@ export interface ExperimentCheck {
   readonly excuse?: 'accepted' | 'undecided'
   readonly atMs: number
   readonly tookMs: number
+  readonly clusterAtMs: number
+  readonly clusterTookMs: number
   /** A description of what was observed, or of what the step did. */
   readonly detail: string
 }
+
+/** The times of a check that has not run, or that covers the whole run. */
+export const untimed = { atMs: 0, tookMs: 0, clusterAtMs: 0, clusterTookMs: 0 }
 
 export const isFailedRecovery = ({ group, name, result }: ExperimentCheck): boolean =>
   group === 'step' && result === 'failed' && /^wait for .*\bhealthy\b/.test(name)
@@ -61,6 +71,8 @@ export const rejectedReport = (
 ): ExperimentReport => ({
   result: 'error',
   ...{ ...base, question: '', answer: '', tookMs: 0, checks: [], probes: [], notes: [], warnings: [] },
+  clusterTookMs: 0,
+  clock: plainClock,
   errors: reason.split('\n')
 })
 
@@ -88,13 +100,15 @@ export function checkProbeBounds(
       format: (ms: number) => `${ms}ms`
     }))
   ]
+  const scope = (probeReport?.skippedMs ?? 0) > 0 ? ', without the time by which the clock advanced' : ''
   return measures
     .filter(({ bounds }) => isBounded(bounds))
     .map(({ label, bounds, value, format }) => ({
-      ...{ group: 'probe', name: `${probe.name} ${label} ${formatBounds(bounds, format)}`, line, atMs: 0, tookMs: 0 },
+      ...{ group: 'probe', name: `${probe.name} ${label} ${formatBounds(bounds, format)}`, line, ...untimed },
       result:
         probeReport === undefined ? 'skipped' : value !== undefined && isWithin(value, bounds) ? 'passed' : 'failed',
-      detail: probeReport === undefined ? '' : value === undefined ? 'no call succeeded' : `it was ${format(value)}`
+      detail:
+        probeReport === undefined ? '' : value === undefined ? 'no call succeeded' : `it was ${format(value)}${scope}`
     }))
 }
 
@@ -157,14 +171,15 @@ export function reportLines(
     ...closing,
     ...(references.length === 0 ? [] : ['', ...references]),
     '',
-    `${verdict} after ${formatDuration(report.tookMs)} ${where}`
+    `${verdict} after ${formatDuration(report.clusterTookMs)} ${where}`
   ]
 }
 
-function checkText({ group, name, line, result, atMs, tookMs, detail }: ExperimentCheck, file: string): string {
+function checkText(check: ExperimentCheck, file: string): string {
+  const { group, name, line, result, clusterAtMs, clusterTookMs, detail } = check
   if (result === 'skipped') return name
-  const isTimed = group === 'always' ? result === 'failed' : tookMs >= shownTookMsMin
-  const time = isTimed ? ` (${group === 'always' ? 'at' : 'took'} ${formatDuration(tookMs)})` : ''
-  const head = `${group === 'step' ? `${(atMs / 1000).toFixed(1)}s: ` : ''}${name}${time}`
+  const isTimed = group === 'always' ? result === 'failed' : clusterTookMs >= shownTookMsMin
+  const time = isTimed ? ` (${group === 'always' ? 'at' : 'took'} ${formatDuration(clusterTookMs)})` : ''
+  const head = `${group === 'step' ? `${formatSeconds(clusterAtMs)}: ` : ''}${name}${time}`
   return [head, detail, result === 'failed' ? `at ${file}:${line}` : ''].filter(text => text !== '').join('\n')
 }

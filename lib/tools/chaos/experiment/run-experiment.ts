@@ -5,7 +5,7 @@
 
 import type { FaultRecord } from '../../../faults/index.js'
 import { formatDuration } from '../../../runtime/std/index.js'
-import { callsMin } from '../probe/index.js'
+import { callsMin, plainClock, type RunClock, toClusterMs } from '../probe/index.js'
 import { ExperimentApiClient } from './api-client.js'
 import { unsimulatedOptionWarnings } from './cluster-field-parser.js'
 import { type ExperimentHost, ExperimentRunError, runConcurrently, sleep, type Task } from './cluster-interface.js'
@@ -26,7 +26,7 @@ import {
 import { HealthCheck } from './health-check.js'
 import { type ExperimentContext, prepare } from './preparation.js'
 import { ExperimentProber, probeObject } from './prober.js'
-import { checkProbeBounds, type ExperimentCheck, type ExperimentReport, isFailedRecovery } from './report.js'
+import { checkProbeBounds, type ExperimentCheck, type ExperimentReport, isFailedRecovery, untimed } from './report.js'
 import { claimObjects, deleteObjects } from './reuse-dashboard-cluster.js'
 import { StepExecutor } from './step-executor.js'
 import { WorkloadRunner } from './workload/workload-runner.js'
@@ -66,8 +66,6 @@ function* requireSuccess(task: Task<ConditionResult>): Task<boolean> {
 }
 
 export class ExperimentRun {
-  /** The current activity, for the progress line. */
-  activity = 'preparing'
   /** This is set once `tick` has returned false. */
   report: ExperimentReport | undefined
   readonly #experiment: Experiment
@@ -75,6 +73,7 @@ export class ExperimentRun {
   readonly #checks: Map<ExperimentElement, ExperimentCheck>
   readonly #recorder: DiagnosisRecorder | undefined
   readonly #task: Task<void>
+  #activity = 'preparing'
   #startedMs: number | undefined
   #faults: readonly FaultRecord[] | undefined
   /** The objects to delete at the end, if the experiment runs in a shared cluster. */
@@ -107,7 +106,7 @@ export class ExperimentRun {
     ): [ExperimentElement, ExperimentCheck][] =>
       all.map(element => [
         element,
-        { group, name: element.name, line: lineOf(element.path), result: 'skipped', atMs: 0, tookMs: 0, detail: '' }
+        { group, name: element.name, line: lineOf(element.path), result: 'skipped', ...untimed, detail: '' }
       ])
     this.#checks = new Map([
       ...skipped('step', flattenSteps(steps)),
@@ -119,12 +118,22 @@ export class ExperimentRun {
     this.#task = this.#run(seed)
   }
 
+  /** The current activity, for the progress line. */
+  get activity(): string {
+    const { progress } = this.#context.executor.clockSteps
+    return progress === undefined ? this.#activity : `${this.#activity}: ${progress}`
+  }
+
   /** The current state of the checks, excluding those for probe bounds, and a recovery that has nothing to check. */
   get checks(): readonly ExperimentCheck[] {
     const recovery = this.#checks.get(recoveryCheck)
-    return [...this.#checks.values()].filter(
-      check => check !== recovery || check.result === 'failed' || this.#health.count > 0
-    )
+    const clock = this.#clock()
+    return [...this.#checks.values()]
+      .filter(check => check !== recovery || check.result === 'failed' || this.#health.count > 0)
+      .map(check => {
+        const clusterAtMs = toClusterMs(clock, check.atMs)
+        return { ...check, clusterAtMs, clusterTookMs: toClusterMs(clock, check.atMs + check.tookMs) - clusterAtMs }
+      })
   }
 
   /** The time of the first step on the host's clock. */
@@ -146,6 +155,10 @@ export class ExperimentRun {
     return this.#startedMs === undefined ? 0 : Math.round(this.#context.host.nowMs() - this.#startedMs)
   }
 
+  #clock(): RunClock {
+    return this.#startedMs === undefined ? plainClock : this.#context.executor.clockSteps.clockSince(this.#startedMs)
+  }
+
   *#run(seed: number): Task<void> {
     const errors = [
       ...(yield* this.#collectErrors(this.#execute())),
@@ -153,12 +166,15 @@ export class ExperimentRun {
     ]
     const { file, question, answer, sharedClusterNote } = this.#experiment
     const { host, executor, probers } = this.#context
+    const clock = this.#clock()
     const notes = [
       ...this.#unfiredRuleNotes(),
       ...(sharedClusterNote === undefined || this.#startedMs === undefined ? [] : [sharedClusterNote])
     ]
     const probes =
-      this.#startedMs === undefined ? [] : probers.map(({ probe, stats }) => ({ name: probe.name, ...stats.report() }))
+      this.#startedMs === undefined
+        ? []
+        : probers.map(({ probe, stats }) => ({ name: probe.name, ...stats.report(clock) }))
     const bounds = probers.flatMap(({ probe }, index) =>
       checkProbeBounds(probe, this.#experiment.lineOf(probe.path), errors.length > 0 ? undefined : probes[index])
     )
@@ -167,7 +183,11 @@ export class ExperimentRun {
       ...(host.name === 'simulator' ? unsimulatedOptionWarnings(this.#experiment) : []),
       ...this.#installWarnings,
       ...executor.warnings,
-      ...(this.#startedMs === undefined ? [] : probers.flatMap(prober => prober.warnings(steps)))
+      ...executor.clockSteps.warnings({
+        hasProbes: probers.length > 0,
+        hasWorkload: this.#context.workload !== undefined
+      }),
+      ...(this.#startedMs === undefined ? [] : probers.flatMap(prober => prober.warnings(steps, clock)))
     ]
     const { workload, timeline } = this.#checkWorkload()
     const checks = [...this.checks, ...bounds]
@@ -188,6 +208,7 @@ export class ExperimentRun {
           )
         )
     const result = errors.length > 0 ? 'error' : checks.some(check => check.result === 'failed') ? 'failed' : 'passed'
+    const tookMs = this.#elapsedMs()
     this.report = {
       result,
       file,
@@ -195,7 +216,9 @@ export class ExperimentRun {
       answer,
       host: host.name,
       seed,
-      tookMs: this.#elapsedMs(),
+      tookMs,
+      clusterTookMs: toClusterMs(clock, tookMs),
+      clock,
       checks,
       probes,
       ...(workload && { workload }),
@@ -214,7 +237,11 @@ export class ExperimentRun {
     if (this.#startedMs === undefined) return {}
     const { executor, probers, workload: runner } = this.#context
     const faults = executor.periods(this.#startedMs)
-    const { report, series = [], history: operations = [] } = runner?.check(this.#startedMs, faults) ?? {}
+    const {
+      report,
+      series = [],
+      history: operations = []
+    } = runner?.check(this.#startedMs, faults, this.#clock()) ?? {}
     const timeline = { faults, operations, series: [...series, ...probers.map(({ samples }) => samples.series)] }
     const element = this.#experiment.workload
     if (element === undefined || report === undefined) return { timeline }
@@ -256,7 +283,8 @@ export class ExperimentRun {
     const recording = this.#recorder && (yield* this.#recorder.follow(() => this.#elapsedMs(), isFinished))
     if (recording !== undefined) assertions.push(requireSuccess(this.#withCatchUpTimeout(recording)))
     this.#startedMs = host.nowMs()
-    const runState = { startedMs: this.#startedMs, disruptions: executor.disruptions, isFinished }
+    const isSkippingTime = (): boolean => executor.clockSteps.isSkipping
+    const runState = { startedMs: this.#startedMs, disruptions: executor.disruptions, isFinished, isSkippingTime }
     yield* runConcurrently([
       ...assertions,
       ...probers.flatMap(prober => [prober.run(runState), prober.trackFaultEnds(runState)]),
@@ -270,9 +298,9 @@ export class ExperimentRun {
     const { host, observer, executor } = this.#context
     const isComplete = yield* this.#runSequentially(this.#experiment.steps)
     yield* this.#recorder?.recordEnd(this.#elapsedMs(), this.checks.some(isFailedRecovery)) ?? []
-    this.activity = 'healing'
+    this.#activity = 'healing'
     this.#faults = yield* executor.heal()
-    this.activity = 'healed; waiting for the final conditions'
+    this.#activity = 'healed; waiting for the final conditions'
     while (isComplete && host.nowMs() < executor.lastActionMs + statusLagMs) yield
     const assertions = this.#experiment.eventually.map(assertion =>
       this.#recordCheck(
@@ -288,7 +316,7 @@ export class ExperimentRun {
     const recovered = this.#health.awaitRecovery(withinMs)
     if (isComplete) yield* runConcurrently([...assertions, this.#recordCheck(recoveryCheck, recovered)])
     this.#isFinished = true
-    if (this.#context.workload !== undefined) this.activity = 'reading the data back'
+    if (this.#context.workload !== undefined) this.#activity = 'reading the data back'
     return true
   }
 
@@ -302,7 +330,7 @@ export class ExperimentRun {
       return yield* step.verb === 'steps'
         ? this.#runSequentially(step.steps)
         : runConcurrently(step.steps.map(child => this.#runStep(child)))
-    this.activity = step.name
+    this.#activity = step.name
     yield* this.#recordCheck(step, this.#context.executor.execute(step))
     return this.#checks.get(step)?.result === 'passed' || (step.verb === 'drain' && step.continues === true)
   }
@@ -340,7 +368,7 @@ export class ExperimentRun {
   }
 
   *#cleanUp(): Task<void> {
-    this.activity = 'healing'
+    this.#activity = 'healing'
     this.#faults ??= yield* this.#context.executor.heal()
     if (this.#startedMs !== undefined && this.#experiment.probes.some(({ call }) => call === 'api/write'))
       yield* this.#context.objects.delete(probeObject)

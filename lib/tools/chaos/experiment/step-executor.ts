@@ -6,12 +6,14 @@ import { assert, formatDuration, unreachable } from '../../../runtime/std/index.
 import { describeRejection } from '../../manifests/index.js'
 import { isOfWorkloads } from '../diagnosis/index.js'
 import { describeApiError, type ExperimentApiClient, selectAll } from './api-client.js'
+import { ClockSteps } from './clock-step.js'
 import {
   awaitResult,
   type ExperimentHost,
   ExperimentRunError,
   type PendingResult,
   sleep,
+  startDeadline,
   type Task
 } from './cluster-interface.js'
 import type { ConditionObserver } from './condition-observer.js'
@@ -84,6 +86,7 @@ function describeInjection(fault: Fault, targets: readonly string[]): string {
 
 export class StepExecutor {
   readonly disruptions: Disruption[] = []
+  readonly clockSteps: ClockSteps
   /** When the latest step that can change the cluster ended. */
   lastActionMs = Number.NEGATIVE_INFINITY
   readonly #host: ExperimentHost
@@ -93,7 +96,6 @@ export class StepExecutor {
   readonly #probers: readonly ExperimentProber[]
   /** The finished steps that changed the cluster without a fault, on the host's clock. */
   readonly #changes: StepPeriod[] = []
-  readonly #clockAdvances: { readonly atMs: number; readonly byMs: number }[] = []
   readonly #cordoned = new Set<string>()
   readonly #targetWatches = new Map<Injection, Task<void>>()
   #endedFaults: readonly FaultRecord[] = []
@@ -105,6 +107,7 @@ export class StepExecutor {
     workload?: WorkloadRunner,
     probers: readonly ExperimentProber[] = []
   ) {
+    this.clockSteps = new ClockSteps(host)
     this.#probers = probers
     this.#workload = workload
     this.#host = host
@@ -153,10 +156,6 @@ export class StepExecutor {
       .sort((a, b) => a.atMs - b.atMs)
   }
 
-  clockAdvanceSince(sinceMs: number): number {
-    return this.#clockAdvances.reduce((sum, { atMs, byMs }) => (atMs > sinceMs ? sum + byMs : sum), 0)
-  }
-
   *execute(step: ActionStep): Task<ConditionResult> {
     const disruption = { step, atMs: this.#host.nowMs(), isFinished: false }
     if (step.verb === 'drain' || step.verb === 'delete') this.disruptions.push(disruption)
@@ -189,15 +188,14 @@ export class StepExecutor {
       case 'awaitFailover':
         return yield* this.#awaitFailover(step.withinMs)
       case 'sleep':
-        yield* sleep(host, step.forMs)
+        for (const isOver = startDeadline(host, step.forMs); !isOver(); ) yield
         return passed()
       case 'wait':
         return yield* observer.pollUntil(() => observer.check(step.condition), true, step.withinMs)
       case 'expect':
         return yield* observer.pollUntil(() => observer.check(step.condition), false, step.forMs)
       case 'clock':
-        yield* awaitResult(host.advanceClock(step.byMs), step.path)
-        this.#clockAdvances.push({ atMs: host.nowMs(), byMs: step.byMs })
+        yield* this.clockSteps.advance(step.byMs, step.path)
         return passed()
       case 'apply':
         return yield* this.#apply(step.manifests)
@@ -296,10 +294,10 @@ export class StepExecutor {
 
   *#awaitCalls(count: number, withinMs: number): Task<ConditionResult> {
     for (const prober of this.#probers) prober.successesInARow = 0
-    for (const deadlineMs = this.#host.nowMs() + withinMs; ; yield) {
+    for (const isOver = startDeadline(this.#host, withinMs); ; yield) {
       const failing = this.#probers.find(({ successesInARow }) => successesInARow < count)
       if (failing === undefined) return passed()
-      if (this.#host.nowMs() >= deadlineMs)
+      if (isOver())
         return { holds: false, text: `${failing.probe.name} did not recover within ${formatDuration(withinMs)}` }
     }
   }
@@ -313,7 +311,7 @@ export class StepExecutor {
   }
 
   *#drain({ node, withinMs, workloads }: Extract<ActionStep, { verb: 'drain' }>): Task<ConditionResult> {
-    const deadlineMs = this.#host.nowMs() + withinMs
+    const isOver = startDeadline(this.#host, withinMs)
     const before = yield* this.#client.list({ ...selectAll('nodes'), name: node })
     if (!before.ok) return toConditionResult(before)
     if (before.value.items.some(({ spec }) => spec?.unschedulable !== true)) this.#cordoned.add(node)
@@ -325,8 +323,7 @@ export class StepExecutor {
       yield* sleep(this.#host, Math.min(evictEveryMs.first + evictEveryMs.step * tries++, evictEveryMs.max))
     ) {
       const reason = yield* this.#client.evictFrom(node, pod => isOfWorkloads(pod, workloads))
-      if (reason === undefined || this.#host.nowMs() >= deadlineMs)
-        return { holds: reason === undefined, text: reason ?? '' }
+      if (reason === undefined || isOver()) return { holds: reason === undefined, text: reason ?? '' }
     }
   }
 

@@ -1,5 +1,5 @@
-// What happened when during an experiment: its faults, and the calls of its probes and workload. Times are measured
-// from the first step.
+// What happened when during an experiment: its faults, and the calls of its probes and workload. Times are the
+// host's, and are measured from the first step.
 
 import type { Operation } from './workload/history.js'
 
@@ -45,7 +45,14 @@ const samplesMax = 1_500
 const samplesMin = 100
 const outcomes = ['succeeded', 'failed', 'lost', 'nonlinearizable'] as const
 
-export const formatSeconds = (ms: number): string => `${(ms / 1000).toFixed(1)}s`
+/** Formats a time to a tenth of a second, such as `5.3s`, `5m50.0s` or `2h0m1.5s`. */
+export function formatSeconds(ms: number): string {
+  const tenths = Math.round(ms / 100)
+  const minutes = Math.trunc(tenths / 600)
+  const seconds = `${((tenths % 600) / 10).toFixed(1)}s`
+  if (minutes === 0) return seconds
+  return minutes < 60 ? `${minutes}m${seconds}` : `${Math.floor(minutes / 60)}h${minutes % 60}m${seconds}`
+}
 
 /**
  * Keeps a bounded number of samples. It merges neighbours only if they have the same outcome, so no failure disappears.

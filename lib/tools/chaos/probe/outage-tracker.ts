@@ -1,5 +1,5 @@
 // Groups a probe's failed calls into outages, and attributes each to a fault. Times are milliseconds since the start of
-// the run.
+// the run, on the host's clock unless their name says otherwise.
 //
 // An outage lasts from the first failed call to the next successful one. Attribution uses only time: the active fault
 // that began last, or else the fault that ended last. Node and pod faults take precedence, because pods keep serving
@@ -8,7 +8,9 @@
 import { firstNames } from '../../../runtime/std/index.js'
 import { type ProbeCallResult, probeIntervalMs } from './availability-probe.js'
 import { type Backend, backendWarnings } from './backend-pod-tracker.js'
+import { type FailurePeriod, FailurePeriods, type NumberedOutage } from './failure-periods.js'
 import { type Latency, LatencyHistogram } from './latency-histogram.js'
+import { plainClock, skipsOf, totalAdvanceMs } from './run-clock.js'
 
 export interface Outage {
   readonly atMs: number
@@ -30,6 +32,12 @@ export interface ProbeReport {
   /** The fraction of calls that succeeded, from 0 to 1. It is 0 if there were no calls. */
   readonly share: number
   readonly longestOutageMs: number
+  /** The longest outage in the cluster's time. If time was skipped, the true one may be longer. */
+  readonly clusterLongestOutageMs: number
+  /** The time by which the clock advanced while the probe did not call. */
+  readonly skippedMs: number
+  /** The outages in time order, with those that belong together merged. */
+  readonly periods: readonly FailurePeriod[]
   readonly outageCount: number
   /** The outages in time order. Beyond `outagesMax`, only the longest are kept. */
   readonly outages: readonly Outage[]
@@ -72,7 +80,8 @@ export class OutageTracker {
   #calls = 0
   #succeeded = 0
   #outageCount = 0
-  #currentOutage: Outage | undefined
+  #currentOutage: NumberedOutage | undefined
+  readonly #periods: FailurePeriods
   readonly #outages: Outage[] = []
   readonly #faults: FaultPeriod[] = []
   readonly #intervalMs: number
@@ -86,6 +95,7 @@ export class OutageTracker {
 
   constructor(everyMs = probeIntervalMs) {
     this.#intervalMs = everyMs
+    this.#periods = new FailurePeriods(everyMs)
   }
 
   /** Records the warnings and backend pods of a call, without counting the call. */
@@ -140,11 +150,13 @@ export class OutageTracker {
       calls: 0,
       why,
       isOver: false,
+      firstCall: this.#calls,
       ...this.#attributeToFault(atMs)
     }
     this.#currentOutage = {
       ...outage,
       calls: outage.calls + 1,
+      lastCallMs: atMs,
       lastedMs: Math.round(atMs - outage.atMs) + this.#intervalMs
     }
     const sinceMs = this.#degraded?.atMs ?? outage.atMs
@@ -155,15 +167,25 @@ export class OutageTracker {
     }
   }
 
-  report(): ProbeReport {
-    const outages = this.#currentOutage === undefined ? [...this.#outages] : [...this.#outages, this.#currentOutage]
-    const expectedCalls = Math.floor(this.#lastCallMs / this.#intervalMs)
+  report(clock = plainClock): ProbeReport {
+    const ongoing = this.#currentOutage
+    const outages = ongoing === undefined ? [...this.#outages] : [...this.#outages, withoutNumbers(ongoing)]
+    const longestOutageMs = Math.max(0, ...outages.map(({ lastedMs }) => lastedMs))
+    const periods = this.#periods.report(clock, ongoing)
+    // Where only some calls fail, two failures around skipped time do not show an outage that lasted through it.
+    const singleOutagesMs = periods.flatMap(period => (period.outageCount === 1 ? [period.clusterLastedMs] : []))
+    const skips = skipsOf(clock)
+    const pausedMs = skips.reduce((sum, { atMs, untilMs }) => sum + untilMs - atMs, 0)
+    const expectedCalls = Math.floor((this.#lastCallMs - pausedMs) / this.#intervalMs)
     const overloadWarning = `only ${this.#calls} of ${expectedCalls} ${skippedCallsText}`
     return {
       calls: this.#calls,
       answered: this.#succeeded,
       share: this.#calls === 0 ? 0 : this.#succeeded / this.#calls,
-      longestOutageMs: Math.max(0, ...outages.map(({ lastedMs }) => lastedMs)),
+      longestOutageMs,
+      clusterLongestOutageMs: Math.max(Math.round(longestOutageMs * clock.scale), ...singleOutagesMs),
+      skippedMs: totalAdvanceMs(skips),
+      periods,
       outageCount: this.#outageCount,
       outages,
       degraded: this.#degraded,
@@ -185,8 +207,9 @@ export class OutageTracker {
       : [`no call was made during ${firstNames(names, listedMissedFaultsMax)}: lower the probe's \`every\``]
   }
 
-  #storeOutage(outage: Outage): void {
-    if (this.#outages.push(outage) <= outagesMax) return
+  #storeOutage(outage: NumberedOutage): void {
+    this.#periods.add(outage)
+    if (this.#outages.push(withoutNumbers(outage)) <= outagesMax) return
     const shortestMs = Math.min(...this.#outages.map(({ lastedMs }) => lastedMs))
     const index = this.#outages.findIndex(({ lastedMs }) => lastedMs === shortestMs)
     this.#outages.splice(index, 1)
@@ -202,6 +225,8 @@ export class OutageTracker {
     return { fault: cause?.text ?? null, inForce: inForce.map(({ text }) => text) }
   }
 }
+
+const withoutNumbers = ({ firstCall: _firstCall, lastCallMs: _lastCallMs, ...outage }: NumberedOutage): Outage => outage
 
 const skippedCallsText = 'calls were started, because this machine is too busy: the figures may be wrong'
 

@@ -1,16 +1,18 @@
-// Formats a probe's availability, latency and outages as text.
+// Formats a probe's availability, latency and periods of failure as text. Its times are the cluster's.
 
-import { formatDuration } from '../../../runtime/std/index.js'
-import type { Outage, ProbeReport } from './outage-tracker.js'
+import { formatCount, formatDuration } from '../../../runtime/std/index.js'
+import type { FailurePeriod } from './failure-periods.js'
+import type { ProbeReport } from './outage-tracker.js'
 
-const listedOutagesMax = 5
+const listedPeriodsMax = 5
 const listedNodesMax = 4
 
 export function formatProbeReport(name: string, report: ProbeReport): string[] {
-  const { calls, answered, share, longestOutageMs, outageCount, outages, degraded, latencyMs, nodes } = report
+  const { calls, answered, share, outageCount, periods, skippedMs, latencyMs, nodes } = report
   // Round down, so that 100% is printed only if every call succeeded.
   const head = `${name} answered ${answered} of ${calls} calls (${Math.floor(share * 1000) / 10}%)`
-  const lines = [outageCount === 0 ? head : `${head}; longest outage: ${formatDuration(longestOutageMs)}`]
+  const lines = [outageCount > 0 ? `${head}; longest outage: ${formatLongestOutage(report)}` : head]
+  if (skippedMs > 0) lines.push(`  no calls were made while the clock advanced by ${formatDuration(skippedMs)}`)
   if (nodes.length > 0)
     lines.push(`  called from ${nodes.length > listedNodesMax ? `${nodes.length} nodes` : nodes.join(', ')}`)
   if (latencyMs !== null)
@@ -19,22 +21,47 @@ export function formatProbeReport(name: string, report: ProbeReport): string[] {
         .map(([percentile, ms]) => `${percentile} ${formatDuration(ms)}`)
         .join(', ')}`
     )
-  if (degraded !== null && outageCount > 1) {
-    const period = `between ${formatDuration(degraded.atMs)} and ${formatDuration(degraded.atMs + degraded.lastedMs)}`
-    lines.push(
-      `  ${Math.ceil((100 * (calls - answered)) / degraded.calls)}% of the calls ${period} failed, in ${outageCount} outages`
-    )
-  }
-  const longest = new Set(outages.toSorted((a, b) => b.lastedMs - a.lastedMs).slice(0, listedOutagesMax))
-  const omittedCount = outageCount - longest.size
+  const noun = periods.every(period => period.outageCount === 1) ? 'outage' : 'period'
+  const longest = new Set(periods.toSorted((a, b) => b.clusterLastedMs - a.clusterLastedMs).slice(0, listedPeriodsMax))
+  const count = noun === 'outage' ? outageCount : periods.length
+  const omittedCount = count - longest.size
   return [
     ...lines,
-    ...outages.filter(outage => longest.has(outage)).flatMap(outageLines),
-    ...(omittedCount > 0 ? [`  and ${omittedCount} shorter ${omittedCount === 1 ? 'outage' : 'outages'}`] : [])
+    ...summaryLines(report, formatCount(count, noun)),
+    ...periods.filter(period => longest.has(period)).flatMap(periodLines),
+    ...(omittedCount > 0 ? [`  and ${formatCount(omittedCount, `shorter ${noun}`)}`] : [])
   ]
 }
 
-const outageLines = ({ atMs, lastedMs, why, isOver, fault }: Outage): string[] => [
-  `  at ${formatDuration(atMs)}, for ${formatDuration(lastedMs)}${isOver ? '' : ' until the end'}: ${why}`,
-  `    ${fault === null ? 'before any fault' : `after ${fault}`}`
+/** An outage may have continued in skipped time, or have been hidden by it. */
+export const formatLongestOutage = ({
+  clusterLongestOutageMs,
+  skippedMs
+}: Pick<ProbeReport, 'clusterLongestOutageMs' | 'skippedMs'>): string =>
+  `${skippedMs > 0 ? 'at least ' : ''}${formatDuration(clusterLongestOutageMs)}`
+
+const formatFailedShare = (failedCalls: number, calls: number): string => `${Math.ceil((100 * failedCalls) / calls)}%`
+
+function summaryLines({ calls, answered, degraded, periods }: ProbeReport, count: string): string[] {
+  const first = periods[0]
+  const last = periods.at(-1)
+  if (degraded === null || first === undefined || last === undefined || first === last) return []
+  const share = formatFailedShare(calls - answered, degraded.calls)
+  const end = formatDuration(last.clusterAtMs + last.clusterLastedMs)
+  return [`  ${share} of the calls between ${formatDuration(first.clusterAtMs)} and ${end} failed, in ${count}`]
+}
+
+/** Says when a period began, how long it lasted and what happened, such as `at 2.0s, for 50s: refused`. */
+export function describeFailurePeriod(period: FailurePeriod): string {
+  const { clusterAtMs, clusterLastedMs, uncertainMs, calls, failedCalls, outageCount, why, isOver } = period
+  const lengths = [...new Set([clusterLastedMs, clusterLastedMs + uncertainMs].map(formatDuration))]
+  const length = `${lengths.join(' to ')}${isOver ? '' : ' until the end'}`
+  const effect = outageCount === 1 ? why : `${formatFailedShare(failedCalls, calls)} of ${calls} calls failed`
+  return `at ${formatDuration(clusterAtMs)}, for ${length}: ${effect}`
+}
+
+const periodLines = (period: FailurePeriod): string[] => [
+  `  ${describeFailurePeriod(period)}`,
+  ...(period.outageCount === 1 ? [] : [`    first failure: ${period.why}`]),
+  `    ${period.fault === null ? 'before any fault' : `after ${period.fault}`}`
 ]

@@ -8,6 +8,7 @@ import { failed, ok } from '../../../kubernetes/client/index.js'
 import type { ClusterStatus } from '../../../kubernetes/health/index.js'
 import { createProcessGuard, shellCommandLine } from '../../../runtime/platform/index.js'
 import {
+  type AdvanceResult,
   type Experiment,
   type ExperimentCheck,
   type ExperimentHost,
@@ -74,7 +75,7 @@ export async function withHost<R>(options: ClusterControls, use: (host: Experime
     .filter(({ actor }) => actor === 'apiserver')
     .map(() => new ApiConnection(readAdminCredentials(status), 'HTTP/2'))
   try {
-    return await use(createHost(connections, status.kubeconfig, options))
+    return await use(createHost(connections, status, options))
   } finally {
     for (const connection of connections) connection.close()
   }
@@ -82,7 +83,7 @@ export async function withHost<R>(options: ClusterControls, use: (host: Experime
 
 function createHost(
   connections: readonly ApiConnection[],
-  kubeconfig: string,
+  { kubeconfig, timeScale }: ClusterStatus,
   options: ClusterControls
 ): ExperimentHost {
   const { control, advanceClock, directory, headers = {} } = options
@@ -92,6 +93,7 @@ function createHost(
     toPendingResult(control(method, params) as Promise<V>)
   return {
     name: 'threads',
+    timeScale,
     nowMs: () => performance.now(),
     request: (call, timeoutMs) => toPendingResult(nextConnection().request({ ...call, headers }, timeoutMs)),
     watch(path, timeoutMs, onEvent) {
@@ -104,7 +106,7 @@ function createHost(
     topology: query => callControl('targets', query),
     inject: fault => callControl('chaos', fault),
     faults: () => callControl('faults', {}),
-    advanceClock: byMs => toPendingResult(advanceClock(byMs)),
+    advanceClock: byMs => toPendingResult(advanceClock(byMs) as Promise<AdvanceResult>),
     why: (target, namespace) => callControl('why', { target, namespace }),
     exec: command => callControl('exec', command),
     perform: batch => callControl('perform', batch),

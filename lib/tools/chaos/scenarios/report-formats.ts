@@ -11,6 +11,7 @@ import {
   type TestCase
 } from '../../findings/index.js'
 import { renderHtmlReport, workloadRemarks } from '../experiment/index.js'
+import { formatLongestOutage } from '../probe/index.js'
 import { reportsOfScenario, type ScenarioResult, type ScenariosReport } from './report.js'
 
 export interface TextOptions {
@@ -34,18 +35,19 @@ const scenariosTable = ({ scenarios }: ScenariosReport): [head: string[], rows: 
       calls,
       failedCalls,
       avoidableCalls,
-      longestOutageMs,
+      clusterLongestOutageMs,
       recoveryMs,
-      report: { accepted, workload }
+      report: { accepted, workload, probes }
     }) => {
       // The workload's writes are calls too.
       const { acknowledged = 0, indeterminate = 0, failed = 0 } = workload?.writes ?? {}
-      const outageMs = Math.max(longestOutageMs, workload?.outages.longestMs ?? 0)
+      const outageMs = Math.max(clusterLongestOutageMs, workload?.outages.longestMs ?? 0)
+      const skippedMs = probes[0]?.skippedMs ?? 0
       return [
         name,
         `${failedCalls + indeterminate + failed} of ${calls + acknowledged + indeterminate + failed}`,
         String(avoidableCalls),
-        failedCalls + outageMs === 0 ? '-' : formatDuration(outageMs),
+        failedCalls + outageMs === 0 ? '-' : formatLongestOutage({ clusterLongestOutageMs: outageMs, skippedMs }),
         recoveryMs === null ? '-' : formatDuration(recoveryMs),
         result === 'passed' && accepted.length > 0 ? 'accepted' : marks[result]
       ]
@@ -142,7 +144,7 @@ function scenarioCase(title: string, scenario: ScenarioResult): TestCase {
   const { name, report } = scenario
   const findings = mergeFindings(reportsOfScenario(scenario).flatMap(run => run.findings))
   const failures = findings.map(finding => [`${finding.id}: ${finding.title}`, ...finding.evidence].join('\n'))
-  const attributes = { classname: title, name, time: report.tookMs / 1_000 }
+  const attributes = { classname: title, name, time: report.clusterTookMs / 1_000 }
   return { attributes, result: junitResults[report.result], message: [...failures, ...report.errors].join('\n') }
 }
 

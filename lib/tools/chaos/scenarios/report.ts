@@ -14,6 +14,8 @@ export interface ScenarioResult {
   readonly failedCalls: number
   readonly avoidableCalls: number
   readonly longestOutageMs: number
+  /** The longest outage in the cluster's time, which includes advances of the clock. */
+  readonly clusterLongestOutageMs: number
   /** This is null if a step failed, or the application did not recover. */
   readonly recoveryMs: number | null
   /** The run with the most findings. The figures above are from this one. */
@@ -66,6 +68,7 @@ export function scenarioResultOf(name: string, ...runs: readonly JudgedReport[])
     failedCalls: sum(probes.map(({ calls, answered }) => calls - answered)),
     avoidableCalls: sum(diagnosis?.causes.map(({ isAvoidable, failedCalls }) => (isAvoidable ? failedCalls : 0)) ?? []),
     longestOutageMs: Math.max(0, ...probes.map(({ longestOutageMs }) => longestOutageMs)),
+    clusterLongestOutageMs: Math.max(0, ...probes.map(probe => probe.clusterLongestOutageMs)),
     recoveryMs: hasRecovered ? (diagnosis?.recoveryMs ?? null) : null,
     report,
     otherRuns

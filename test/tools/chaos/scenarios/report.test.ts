@@ -30,7 +30,7 @@ function run(name, ...causes) {
     diagnosis: { causes, recoveryMs: 17_000 }
   }
   const result = scenarioResultOf(name, judgeExperiment(report, { acceptedIds: [], replay: 'again' }))
-  return { ...result, calls: 1_913, failedCalls, longestOutageMs: 43_000 }
+  return { ...result, calls: 1_913, failedCalls, clusterLongestOutageMs: 43_000 }
 }
 
 const patch = { description: 'Run two.', result: 'The outage falls from 41s to none.', isOffered: true }

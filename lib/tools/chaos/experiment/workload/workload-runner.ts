@@ -1,6 +1,7 @@
 // Runs a workload's clients during an experiment, and reports what their history shows.
 
 import { formatCount, formatDuration } from '../../../../runtime/std/index.js'
+import type { RunClock } from '../../probe/index.js'
 import type { ExperimentApiClient } from '../api-client.js'
 import { type ExperimentHost, ExperimentRunError, runConcurrently, type Task } from '../cluster-interface.js'
 import type { ConditionResult } from '../expected-condition.js'
@@ -129,7 +130,8 @@ export class WorkloadRunner {
   /** Returns undefined if the run ended before the final read. */
   check(
     startedMs: number,
-    faults: readonly FaultPeriod[]
+    faults: readonly FaultPeriod[],
+    clock: RunClock
   ):
     | {
         readonly report: WorkloadReport
@@ -144,7 +146,13 @@ export class WorkloadRunner {
       invokedMs: operation.invokedMs - startedMs,
       returnedMs: operation.returnedMs - startedMs
     }))
-    const checked = checkHistory({ workload, history, faults, initialReadFailure: this.#client.initialReadFailure })
+    const checked = checkHistory({
+      workload,
+      history,
+      faults,
+      clock,
+      initialReadFailure: this.#client.initialReadFailure
+    })
     const report = { ...checked.report, warnings: [...checked.report.warnings, ...this.#outputWarnings] }
     const anomalous = new Set(checked.marked)
     const recorders = { write: new SampleRecorder('Writes'), read: new SampleRecorder('Reads') }

@@ -1,6 +1,7 @@
 // What a history can show to be wrong. Times are measured from the first step, so those of the baseline are negative.
 
 import { firstNames } from '../../../../../runtime/std/index.js'
+import type { RunClock } from '../../../probe/index.js'
 import type { DataWorkload } from '../../experiment.js'
 import type { FaultPeriod } from '../../timeline.js'
 import type { Operation } from '../history.js'
@@ -42,6 +43,8 @@ export interface RecordedRun {
   readonly workload: DataWorkload
   readonly history: readonly Operation[]
   readonly faults: readonly FaultPeriod[]
+  /** Descriptions show the cluster's times. Without a clock, those are the history's. */
+  readonly clock?: RunClock
   /** Why the read before the first write failed, or an empty string. */
   readonly initialReadFailure: string
   /** The limit of the search for a linearization. */

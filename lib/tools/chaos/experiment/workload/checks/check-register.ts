@@ -2,6 +2,7 @@
 
 import { formatCount } from '../../../../../runtime/std/index.js'
 import { type RegisterOperation, searchRegister } from '../../../../checkers/index.js'
+import { plainClock, type RunClock, toClusterMs } from '../../../probe/index.js'
 import { formatSeconds } from '../../timeline.js'
 import { excerptOf } from '../command-output.js'
 import { isFinalRead, isSuccessful, type Operation } from '../history.js'
@@ -11,13 +12,13 @@ import { judgeFailedFinalRead } from './failed-final-read.js'
 const isEmptyRead = (operation: Operation): boolean => isSuccessful(operation) && operation.value === null
 
 export function checkRegister(run: RecordedRun): CheckResult {
-  const { workload, history, faults, stepsMax } = run
+  const { workload, history, faults, stepsMax, clock = plainClock } = run
   const anomalies: Anomaly[] = []
   const add = (name: AnomalyName, operations: readonly Operation[], explanation: string): void => {
     if (operations[0] === undefined) return
     const { kind, node, value, invokedMs } = operations[0]
     const action = `${kind === 'read' ? 'read' : 'wrote'} ${excerptOf(value ?? 'nothing')}`
-    const description = `at ${formatSeconds(invokedMs)}, ${relateToFault(operations[0], faults).join(' ')}, a client on ${node} ${action}, ${explanation}`
+    const description = `at ${formatSeconds(toClusterMs(clock, invokedMs))}, ${relateToFault(operations[0], faults).join(' ')}, a client on ${node} ${action}, ${explanation}`
     anomalies.push({ name, count: operations.length, description, operations })
   }
   const outcomes = new Map(history.flatMap(({ kind, value, outcome }) => (kind === 'write' ? [[value, outcome]] : [])))
@@ -45,7 +46,7 @@ export function checkRegister(run: RecordedRun): CheckResult {
         `the checker gave up on ${operations.length} operations: use fewer \`clients\`, or raise \`every\``
       )
     const operation = verdict === 'violated' ? checked[operations.indexOf(stuck as RegisterOperation)] : undefined
-    if (operation !== undefined) add(name, [operation], explainViolation(operation, checked))
+    if (operation !== undefined) add(name, [operation], explainViolation(operation, checked, clock))
   }
   search('stale', () => true)
   if (anomalies.at(-1)?.name === 'stale') search('lost', isFinalRead)
@@ -72,12 +73,12 @@ const toRegisterOperation = ({ node, kind, value, invokedMs, returnedMs, outcome
   outcome: registerOutcomes[outcome]
 })
 
-function explainViolation({ value, invokedMs }: Operation, history: readonly Operation[]): string {
+function explainViolation({ value, invokedMs }: Operation, history: readonly Operation[], clock: RunClock): string {
   const earlier = history.filter(other => isSuccessful(other) && other.returnedMs < invokedMs)
   const storedMs = value === null ? Number.NEGATIVE_INFINITY : earlier.find(other => other.value === value)?.returnedMs
   const newer = earlier.findLast(other => storedMs !== undefined && other.invokedMs > storedMs && other.value !== value)
   if (newer === undefined) return 'which fits no order of the operations'
-  return `although the newer value ${newer.value} was ${newer.kind === 'read' ? 'read' : 'acknowledged'} at ${formatSeconds(newer.returnedMs)}`
+  return `although the newer value ${newer.value} was ${newer.kind === 'read' ? 'read' : 'acknowledged'} at ${formatSeconds(toClusterMs(clock, newer.returnedMs))}`
 }
 
 function missingKeyWarnings({ history, initialReadFailure }: RecordedRun): string[] {

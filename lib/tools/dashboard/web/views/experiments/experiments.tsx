@@ -196,10 +196,10 @@ function Run({ title, progress: { file, doing, checks, report }, stop, children 
   )
 }
 
-function verdictOf({ result, checks, tookMs }: ExperimentReport): string {
+function verdictOf({ result, checks, clusterTookMs }: ExperimentReport): string {
   if (result === 'error') return 'No result'
   const failed = checks.filter(check => check.result === 'failed').length
-  return `${result === 'passed' ? 'Passed' : `Failed: ${failed} of ${checks.length} checks,`} after ${formatDurationUs(tookMs * 1000)}`
+  return `${result === 'passed' ? 'Passed' : `Failed: ${failed} of ${checks.length} checks,`} after ${formatDurationUs(clusterTookMs * 1000)}`
 }
 
 const resultIcons = { passed: '✓', failed: '✕', skipped: '○' } as const
