@@ -23,6 +23,8 @@ export interface DiagnosedCause extends Cause {
   readonly failedCalls: number
   /** The longest time for which it failed every call of a probe. */
   readonly outageMs?: number
+  /** True if the run skipped time, in which no probe called. `outageMs` is then only a lower bound. */
+  readonly hasSkippedTime?: boolean
 }
 
 export interface Diagnosis {

@@ -132,7 +132,15 @@ export class DiagnosisRecorder {
     const { unreadyWorkloads } = this.#pods
     const subjects = diagnosis.causes.filter(({ isAvoidable }) => isAvoidable).map(({ subject }) => subject)
     const lostPods = yield* this.#explainLostPods([...new Set([...subjects, ...unreadyWorkloads])])
-    this.diagnosis = { ...diagnosis, unreadyWorkloads, lostPods, unhealthyPods: yield* describeUnhealthyPods(client) }
+    const hasSkippedTime = executor.clockSteps.skippedMsSince(startedMs) > 0
+    const causes = diagnosis.causes.map(cause => ({ ...cause, ...(hasSkippedTime && { hasSkippedTime }) }))
+    this.diagnosis = {
+      ...diagnosis,
+      causes,
+      unreadyWorkloads,
+      lostPods,
+      unhealthyPods: yield* describeUnhealthyPods(client)
+    }
     return checkDiagnosis(diagnosis)
   }
 

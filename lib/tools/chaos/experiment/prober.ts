@@ -133,15 +133,19 @@ export class ExperimentProber {
     const { startedMs, isFinished, isSkippingTime, disruptions } = state
     const pendingCalls: {
       readonly atMs: number
+      readonly isAfterSkip: boolean
       readonly task: Task<ProbeCallResult>
       response?: ProbeCallResult | undefined
     }[] = []
+    let isAfterSkip = false
     for (let dueMs = 0; pendingCalls.length > 0 || !isFinished(); yield) {
       while (pendingCalls.length === 0 && this.#host.nowMs() - startedMs < dueMs - 0.5 && !isFinished()) yield
       const atMs = Math.round(this.#host.nowMs() - startedMs)
-      if (atMs >= dueMs && !isFinished() && isSkippingTime?.() !== true) {
+      if (isSkippingTime?.() === true) isAfterSkip = true
+      else if (atMs >= dueMs && !isFinished()) {
         if (pendingCalls.filter(({ response }) => response === undefined).length < inFlightCallsMax)
-          pendingCalls.push({ atMs, task: this.#call() })
+          pendingCalls.push({ atMs, isAfterSkip, task: this.#call() })
+        isAfterSkip = false
         dueMs = atMs - (atMs % this.probe.everyMs) + this.probe.everyMs
       }
       for (const call of pendingCalls.filter(({ response }) => response === undefined)) {
@@ -166,7 +170,7 @@ export class ExperimentProber {
         first?.response !== undefined && this.#recordedCount === disruptions.length;
         [first] = pendingCalls
       ) {
-        this.stats.recordCall(first.atMs, first.response)
+        this.stats.recordCall(first.atMs, first.response, first.isAfterSkip)
         tracer?.add(startedMs + first.atMs, first.response)
         this.successesInARow = first.response.isAnswered ? this.successesInARow + 1 : 0
         pendingCalls.shift()

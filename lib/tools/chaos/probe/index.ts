@@ -30,7 +30,7 @@ export {
   type ServiceView,
   servingContainerOf
 } from './probed-service-lookup.js'
-export { describeFailurePeriod, formatLongestOutage, formatProbeReport } from './report.js'
+export { describeFailurePeriod, formatOutage, formatProbeReport } from './report.js'
 export { type ClockAdvance, plainClock, type RunClock, skipsOf, toClusterMs, totalAdvanceMs } from './run-clock.js'
 export { type ClientSockets, callService } from './service-call.js'
 export { findEntry } from './service-entry.js'

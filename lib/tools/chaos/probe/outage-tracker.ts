@@ -126,8 +126,11 @@ export class OutageTracker {
     }
   }
 
-  /** Records the result of a call. Calls must be recorded in the order in which they started. */
-  recordCall(atMs: number, result: ProbeCallResult): void {
+  /**
+   * Records the result of a call. Calls must be recorded in the order in which they started. `isAfterSkip` is true for
+   * the first call after skipped time.
+   */
+  recordCall(atMs: number, result: ProbeCallResult, isAfterSkip = false): void {
     const { isAnswered, why, tookMs, node } = result
     this.observe(result)
     this.#lastCallMs = atMs
@@ -140,7 +143,10 @@ export class OutageTracker {
     if (isAnswered) {
       this.#succeeded++
       this.#currentOutage = undefined
-      if (open !== undefined) this.#storeOutage({ ...open, lastedMs: Math.round(atMs - open.atMs), isOver: true })
+      if (open === undefined) return
+      // The outage may have ended as soon as the skip began, so the pause in the calls must not prolong it.
+      const lastedMs = isAfterSkip ? open.lastedMs : Math.round(atMs - open.atMs)
+      this.#storeOutage({ ...open, lastedMs, isOver: true })
       return
     }
     if (open === undefined) this.#outageCount++

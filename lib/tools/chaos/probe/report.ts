@@ -11,7 +11,8 @@ export function formatProbeReport(name: string, report: ProbeReport): string[] {
   const { calls, answered, share, outageCount, periods, skippedMs, latencyMs, nodes } = report
   // Round down, so that 100% is printed only if every call succeeded.
   const head = `${name} answered ${answered} of ${calls} calls (${Math.floor(share * 1000) / 10}%)`
-  const lines = [outageCount > 0 ? `${head}; longest outage: ${formatLongestOutage(report)}` : head]
+  const longestOutage = formatOutage(report.clusterLongestOutageMs, skippedMs > 0)
+  const lines = [outageCount > 0 ? `${head}; longest outage: ${longestOutage}` : head]
   if (skippedMs > 0) lines.push(`  no calls were made while the clock advanced by ${formatDuration(skippedMs)}`)
   if (nodes.length > 0)
     lines.push(`  called from ${nodes.length > listedNodesMax ? `${nodes.length} nodes` : nodes.join(', ')}`)
@@ -34,11 +35,8 @@ export function formatProbeReport(name: string, report: ProbeReport): string[] {
 }
 
 /** An outage may have continued in skipped time, or have been hidden by it. */
-export const formatLongestOutage = ({
-  clusterLongestOutageMs,
-  skippedMs
-}: Pick<ProbeReport, 'clusterLongestOutageMs' | 'skippedMs'>): string =>
-  `${skippedMs > 0 ? 'at least ' : ''}${formatDuration(clusterLongestOutageMs)}`
+export const formatOutage = (outageMs: number, hasSkippedTime = false): string =>
+  `${hasSkippedTime ? 'at least ' : ''}${formatDuration(outageMs)}`
 
 const formatFailedShare = (failedCalls: number, calls: number): string => `${Math.ceil((100 * failedCalls) / calls)}%`
 

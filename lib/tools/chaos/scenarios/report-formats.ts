@@ -11,7 +11,7 @@ import {
   type TestCase
 } from '../../findings/index.js'
 import { renderHtmlReport, workloadRemarks } from '../experiment/index.js'
-import { formatLongestOutage } from '../probe/index.js'
+import { formatOutage } from '../probe/index.js'
 import { reportsOfScenario, type ScenarioResult, type ScenariosReport } from './report.js'
 
 export interface TextOptions {
@@ -42,12 +42,12 @@ const scenariosTable = ({ scenarios }: ScenariosReport): [head: string[], rows: 
       // The workload's writes are calls too.
       const { acknowledged = 0, indeterminate = 0, failed = 0 } = workload?.writes ?? {}
       const outageMs = Math.max(clusterLongestOutageMs, workload?.outages.longestMs ?? 0)
-      const skippedMs = probes[0]?.skippedMs ?? 0
+      const hasSkippedTime = probes.some(({ skippedMs }) => skippedMs > 0)
       return [
         name,
         `${failedCalls + indeterminate + failed} of ${calls + acknowledged + indeterminate + failed}`,
         String(avoidableCalls),
-        failedCalls + outageMs === 0 ? '-' : formatLongestOutage({ clusterLongestOutageMs: outageMs, skippedMs }),
+        failedCalls + outageMs === 0 ? '-' : formatOutage(outageMs, hasSkippedTime),
         recoveryMs === null ? '-' : formatDuration(recoveryMs),
         result === 'passed' && accepted.length > 0 ? 'accepted' : marks[result]
       ]

@@ -1,9 +1,10 @@
 // Combines the reports of the standard scenarios into one, as `-o json` prints it.
 
-import { firstNames, formatCount, formatDuration } from '../../../runtime/std/index.js'
+import { firstNames, formatCount } from '../../../runtime/std/index.js'
 import { type Finding, type Judgement, judge, mergeFindings, type Verdict } from '../../findings/index.js'
 import { type DiagnosedCause, ordinaryCauses } from '../diagnosis/index.js'
 import { causeFinding, type JudgedReport, type JudgeOptions } from '../experiment/index.js'
+import { formatOutage } from '../probe/index.js'
 import { type Account, type AccountedObject, describeUntested } from './accounting/account.js'
 import { idOf } from './patches/proposals.js'
 
@@ -147,12 +148,13 @@ export function mergeCauses(
     const key = `${cause.id} ${cause.subject}`
     const known = causes.get(key) ?? { ...cause, failedCalls: 0, scenarios: [] }
     if (names.some(name => known.scenarios.includes(name))) return
-    const { outageMs, atMs, detail } = cause
+    const { outageMs, atMs, detail, hasSkippedTime } = cause
     const isLongest = outageMs !== undefined && atMs !== undefined && outageMs > (known.outageMs ?? 0)
     causes.set(key, {
       ...(detail !== undefined && { detail }),
       ...known,
       ...(isLongest && { outageMs, atMs }),
+      ...(hasSkippedTime && { hasSkippedTime }),
       failedCalls: known.failedCalls + cause.failedCalls,
       scenarios: [...known.scenarios, ...names]
     })
@@ -183,9 +185,9 @@ function longestFirst(runs: readonly JudgedReport[]): Finding[] {
   return weighted.sort((a, b) => b.weight - a.weight).map(({ finding }) => finding)
 }
 
-function evidenceOf({ failedCalls, outageMs = 0, scenarios, detail }: MergedCause): string[] {
+function evidenceOf({ failedCalls, outageMs = 0, hasSkippedTime, scenarios, detail }: MergedCause): string[] {
   if (scenarios.length === 0) return [neverReadyMessage]
-  const calls = `${formatCount(failedCalls, 'failed call')}${outageMs < 1_000 ? '' : ` and an outage of ${formatDuration(outageMs)}`}`
+  const calls = `${formatCount(failedCalls, 'failed call')}${outageMs < 1_000 ? '' : ` and an outage of ${formatOutage(outageMs, hasSkippedTime)}`}`
   return [`${failedCalls === 0 ? 'seen' : calls} in ${scenarios.join(', ')}`, ...(detail ? [detail] : [])]
 }
 

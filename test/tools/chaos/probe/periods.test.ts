@@ -10,7 +10,8 @@ function reportOf(calls: string, scale = 1) {
   for (const [index, call] of [...calls].entries()) {
     const atMs = index * 100
     if (call === '|') advances.push({ atMs: atMs - 10, untilMs: atMs + 90, byMs: 60_000, isSkipped: true })
-    else stats.recordCall(atMs, { isAnswered: call === '.', why: call === '.' ? '' : 'refused' })
+    else
+      stats.recordCall(atMs, { isAnswered: call === '.', why: call === '.' ? '' : 'refused' }, calls[index - 1] === '|')
   }
   return stats.report({ scale, advances })
 }
@@ -35,7 +36,7 @@ t.test('a period has the length that the cluster experienced, or a range if that
     ['.xx.xx.', 'at 100ms, for 200ms: refused', 'at 400ms, for 200ms: refused'],
     [`${third}${calm}${third}`, 'at 0ms, for 35s: 34% of 358 calls failed', 'at 42s, for 35s: 34% of 358 calls failed'],
     ['.xx|xx.', 'at 100ms, for 1m: refused'],
-    ['.xx|..', 'at 100ms, for 300ms to 1m: refused'],
+    ['.xx|..', 'at 100ms, for 200ms to 1m: refused'],
     ['..|xx.', 'at 1m, for 200ms to 1m: refused'],
     ['.xx.|.', 'at 100ms, for 200ms: refused'],
     ['.|.xx', 'at 1m, for 200ms until the end: refused'],
@@ -61,6 +62,10 @@ t.test('after skipped time, the longest outage is only a lower bound, and the ma
     '  no calls were made while the clock advanced by 3m'
   ])
   t.equal(reportOf(`${third}x|${third}`).clusterLongestOutageMs, 300, 'two random failures are not a long outage')
+})
+
+t.test('the pause in the calls does not prolong an outage that may have ended during it', async t => {
+  t.hasStrict(reportOf('.xx|||.'), { longestOutageMs: 200, clusterLongestOutageMs: 200 })
 })
 
 t.test('a faster clock makes outages longer', async t => {

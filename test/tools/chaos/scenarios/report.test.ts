@@ -151,3 +151,8 @@ t.test('every format says what was not tested, with or without findings', async 
         t.match(text, expected)
   }
 })
+
+t.test('an outage is only a lower bound if its run skipped time', async t => {
+  const skipping = cause('one-replica', 'web', 75, { outageMs: 7_400, atMs: 0, hasSkippedTime: true })
+  t.match(textOf(reportOf({ scenarios: [run('node-lost', skipping)] }), true), 'an outage of at least 7.4s')
+})

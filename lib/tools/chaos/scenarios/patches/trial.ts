@@ -1,11 +1,11 @@
 // Judges a trial, in which the scenarios ran again with patches. Patches are offered only as a set that was tried as it
 // is: each removed its finding, and together they caused no new one.
 
-import { formatDuration } from '../../../../runtime/std/index.js'
 import { findingId } from '../../../findings/index.js'
 import type { ManifestObject } from '../../../manifests/index.js'
 import { type DiagnosedCause, objectName, serviceName } from '../../diagnosis/index.js'
 import type { JudgedReport } from '../../experiment/index.js'
+import { formatOutage } from '../../probe/index.js'
 import type { Application } from '../application.js'
 import type { ScenarioRun } from '../catalogue.js'
 import { familiesOf, selectedBy } from '../placement.js'
@@ -142,5 +142,5 @@ export function describeEffect(
     failedIn(after) === 0
       ? ''
       : ` In all, ${failedIn(after)} calls to its pods still fail, instead of ${failedIn(before)}.`
-  return `With this change, the outage falls from ${formatDuration(outageMs)} to none.${rest}`
+  return `With this change, the outage falls from ${formatOutage(outageMs, cause?.hasSkippedTime)} to none.${rest}`
 }
