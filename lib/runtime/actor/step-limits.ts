@@ -9,8 +9,10 @@ export interface StepLimits {
   readonly briefDueMs: number
   /** Whether an actor waits for a reply under a timeout. */
   readonly hasRequests: boolean
-  /** An actor that waits for real I/O. Its timeouts, and those of its callers, must not be shortened. */
+  /** The actor that has waited longest for real I/O. Its timeouts, and those of its callers, must not be shortened. */
   readonly awaitingIo: string | undefined
+  /** When that wait began, or Infinity. */
+  readonly ioSinceMs: number
   /** The total number of turns of the open ports. */
   readonly portTurns: number
 }
@@ -25,6 +27,7 @@ export function stepLimitsOf(actors: ReadonlyMap<string, ActorEntry>): StepLimit
   let briefDueMs = neverMs
   let hasRequests = false
   let awaitingIo: string | undefined
+  let ioSinceMs = neverMs
   let portTurns = 0
   for (const { cell, turns, isSuspended } of actors.values()) {
     if (cell.keepsRealTime) continue
@@ -35,10 +38,13 @@ export function stepLimitsOf(actors: ReadonlyMap<string, ActorEntry>): StepLimit
         briefDueMs = Math.min(briefDueMs, wait.atMs)
       if (!isRequest(wait)) continue
       hasRequests = true
-      if (isPort(wait.to) && doesRealWork(actors.get(wait.to))) awaitingIo = ownerOf(cell.address)
+      const sinceMs = wait.atMs - cell.waits.toHostMs(wait.delayMs)
+      if (sinceMs >= ioSinceMs || !isPort(wait.to) || !doesRealWork(actors.get(wait.to))) continue
+      awaitingIo = ownerOf(cell.address)
+      ioSinceMs = sinceMs
     }
   }
-  return { briefDueMs, hasRequests, awaitingIo, portTurns }
+  return { briefDueMs, hasRequests, awaitingIo, ioSinceMs, portTurns }
 }
 
 const isBrief = ({ kind, delayMs }: Wait): boolean =>

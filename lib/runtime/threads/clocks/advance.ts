@@ -8,6 +8,7 @@ import { setImmediate as nextIteration, setTimeout as sleep } from 'node:timers/
 import type { ThreadHandle } from '../main/thread-handle.js'
 import type { ThreadRegistry } from '../main/thread-registry.js'
 import { type ClusterClock, machineMs } from './cluster-clock.js'
+import { type Obstruction, Patience } from './patience.js'
 import { type Step, StepSizer } from './step-size.js'
 import type { IdleThread } from './step-status.js'
 
@@ -27,7 +28,7 @@ export interface AdvanceOutcome {
 
 /** A part of an advance in which the monotonic clocks could not move. */
 export interface Stall {
-  readonly reason: 'busy' | 'io'
+  readonly reason: Obstruction['reason']
   /** The actor that waited for I/O, or the thread that was busy. */
   readonly name: string
   readonly ms: number
@@ -41,22 +42,14 @@ export interface AdvanceHost {
   onMoved(): void
 }
 
-interface Obstacle {
-  readonly reason: Stall['reason']
+interface Obstacle extends Obstruction {
   readonly thread: ThreadHandle | undefined
 }
 
 const pollMs = 1
-/** A step always waits this long for the cluster to become idle. */
-const waitMsMin = 50
-/** The wait for threads that are running or starting. If it expires, later steps wait briefly until one succeeds. */
-const busyWaitMsMax = 2_000
-/**
- * The total of the longer waits for I/O. A program that never responds would otherwise slow the advance to real time.
- */
-const ioWaitMsMax = 3_000
 /** Shared memory does not show what a socket or a stand-in's shell is about to do, so I/O must pause for this long. */
 const quietMs = 4
+const quietWaitMsMax = 50
 
 /** Makes the threads fire the timers that have become due, and resolves when all have done so. */
 export async function fireDueTimers(threads: readonly ThreadHandle[]): Promise<void> {
@@ -68,13 +61,13 @@ export class Advance {
   readonly #options: AdvanceOptions
   readonly #sizer: StepSizer
   readonly #stalls: Stall[] = []
-  #isStalled = false
-  #ioWaitLeftMs = ioWaitMsMax
+  readonly #patience: Patience
   #portTurns: number | undefined
 
   constructor(host: AdvanceHost, options: AdvanceOptions) {
     this.#host = host
     this.#options = options
+    this.#patience = new Patience(options.keepsTimeouts)
     this.#sizer = new StepSizer(options.stepMs, options.calmMs)
   }
 
@@ -156,33 +149,20 @@ export class Advance {
    * Calls `act` at a moment when the cluster is idle, and keeps it so meanwhile. Returns the obstacle if it gives up.
    */
   async #whenIdle(act: (threads: readonly IdleThread[]) => void): Promise<Obstacle | undefined> {
+    const { clock, registry } = this.#host
     const startMs = performance.now()
+    const turnsBefore = registry.turns
     await nextIteration() // The main thread must serve its own events even if the last step woke no thread.
     for (;;) {
       const unobserved = this.#running.filter(({ stepStatus }) => !stepStatus.isObserved)
       for (const { stepStatus } of unobserved) stepStatus.isObserved = true
       if (unobserved.length > 0) await Promise.race([fireDueTimers(unobserved), sleep(quietMs)])
       const waitedMs = performance.now() - startMs
-      const outcome = this.#host.clock.whileHeld(() => this.#actIfIdle(act, waitedMs < waitMsMin))
+      const outcome = clock.whileHeld(() => this.#actIfIdle(act, waitedMs < quietWaitMsMax))
       if (outcome === 'not quiet') await sleep(quietMs)
-      else if (outcome !== undefined && waitedMs < this.#waitMsMax(outcome)) await this.#pause(outcome, waitedMs)
-      else {
-        this.#isStalled = outcome !== undefined
-        return outcome
-      }
+      else if (this.#patience.keepsWaiting(outcome, waitedMs, registry.turns - turnsBefore)) await sleep(pollMs)
+      else return outcome
     }
-  }
-
-  #waitMsMax({ reason }: Obstacle): number {
-    if (this.#isStalled || this.#options.keepsTimeouts) return reason === 'io' ? quietMs : waitMsMin
-    if (reason === 'busy') return busyWaitMsMax
-    return this.#ioWaitLeftMs > 0 ? Number.POSITIVE_INFINITY : waitMsMin
-  }
-
-  async #pause({ reason }: Obstacle, waitedMs: number): Promise<void> {
-    const startMs = performance.now()
-    await sleep(pollMs)
-    if (reason === 'io' && waitedMs >= waitMsMin) this.#ioWaitLeftMs -= performance.now() - startMs
   }
 
   /** Messages are checked after the threads, because a thread may send one and become idle at any moment. */
@@ -192,8 +172,9 @@ export class Advance {
     const busy = handles.find((handle, index) => threads[index] === undefined || handle.hasIncoming)
     if (busy !== undefined || this.#host.isChanging()) return { reason: 'busy', thread: busy }
     const idle = threads as readonly IdleThread[]
-    const waiting = handles.find((_, index) => idle[index]?.isAwaitingIo)
-    if (waiting !== undefined) return { reason: 'io', thread: waiting }
+    const ioSinceMs = Math.min(...idle.map(thread => thread.ioSinceMs))
+    const waiting = handles.find((_, index) => idle[index]?.ioSinceMs === ioSinceMs)
+    if (Number.isFinite(ioSinceMs)) return { reason: 'io', thread: waiting, ioAgeMs: this.#monotonicMs - ioSinceMs }
     const portTurns = idle.reduce((sum, thread) => sum + thread.portTurns, 0)
     const isQuiet = portTurns === (this.#portTurns ?? portTurns)
     this.#portTurns = portTurns

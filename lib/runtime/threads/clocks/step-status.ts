@@ -13,7 +13,8 @@ export interface IdleThread {
   /** When the first message on a slow link arrives, or the first save on a slow disk ends. */
   readonly exactDueMs: number
   readonly hasRequests: boolean
-  readonly isAwaitingIo: boolean
+  /** When the oldest pending I/O began, or Infinity if there is none. */
+  readonly ioSinceMs: number
   /** This number changes whenever the thread does I/O through a port. */
   readonly portTurns: number
 }
@@ -47,15 +48,22 @@ export class StepStatus {
   /** This is undefined while the thread is running. */
   get idle(): IdleThread | undefined {
     if (!this.isObserved || Atomics.load(this.#words, idleSlot) === 0) return undefined
-    const [clusterDueMs = 0, monotonicDueMs = 0, briefDueMs = 0, exactDueMs = 0, requests, io, portTurns = 0] =
-      this.#numbers
+    const [
+      clusterDueMs = 0,
+      monotonicDueMs = 0,
+      briefDueMs = 0,
+      exactDueMs = 0,
+      requests,
+      ioSinceMs = 0,
+      portTurns = 0
+    ] = this.#numbers
     return {
       clusterDueMs,
       monotonicDueMs,
       briefDueMs,
       exactDueMs,
       hasRequests: requests === 1,
-      isAwaitingIo: io === 1,
+      ioSinceMs,
       portTurns
     }
   }
@@ -66,16 +74,8 @@ export class StepStatus {
 
   /** Call this when the thread is observed, has sent its messages and has nothing to run. */
   publishIdle(thread: IdleThread): void {
-    const { clusterDueMs, monotonicDueMs, briefDueMs, exactDueMs, hasRequests, isAwaitingIo, portTurns } = thread
-    this.#numbers.set([
-      clusterDueMs,
-      monotonicDueMs,
-      briefDueMs,
-      exactDueMs,
-      Number(hasRequests),
-      Number(isAwaitingIo),
-      portTurns
-    ])
+    const { clusterDueMs, monotonicDueMs, briefDueMs, exactDueMs, hasRequests, ioSinceMs, portTurns } = thread
+    this.#numbers.set([clusterDueMs, monotonicDueMs, briefDueMs, exactDueMs, Number(hasRequests), ioSinceMs, portTurns])
     Atomics.store(this.#words, idleSlot, 1)
   }
 }
