@@ -120,6 +120,7 @@ export class MemberHarness {
   nowMs = 0
   /** How far the cluster's clock is ahead of real time. */
   advancedMs = 0
+  #skippedMs = 0
   #delayedAppends: Envelope[] = [] // The appends that a slow disk completes on the next tick.
   #lastId = 0
 
@@ -129,7 +130,7 @@ export class MemberHarness {
       self,
       store,
       incarnation,
-      { nowMs: () => this.nowMs, clusterMs: () => this.nowMs + this.advancedMs },
+      { nowMs: () => this.nowMs, clusterMs: () => this.nowMs + this.advancedMs, skippedMs: () => this.#skippedMs },
       seededRandom(incarnation)
     )
     this.cell.start({ clusterId: 'c', members, ...args })
@@ -162,6 +163,14 @@ export class MemberHarness {
   settle(): void {
     this.cell.settle()
     this.#performEffects()
+  }
+
+  /** Takes one step of an advance. */
+  skip(byMs: number): void {
+    this.nowMs += byMs
+    this.#skippedMs += byMs
+    while (this.cell.fireDueTimer('monotonic', this.nowMs)) this.#performEffects()
+    this.settle()
   }
 
   tick(times = 1): void {
