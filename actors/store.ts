@@ -89,7 +89,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
       peers.monitorIfRestarted(ctx, ctx.from)
       if (member === undefined) return peers.addContact(ctx.from)
       if (member.removal.isRemoved(ctx.from)) return member.removal.notify(ctx, ctx.from)
-      member.ticker.catchUp(ctx)
+      member.ticker.hearFromPeer(ctx)
       for (const message of messages) {
         member.elections.history.observeMessage(ctx, message)
         if (message.type === 'snapshot') ctx.run(member.snapshotReceiver.receive(ctx, message))

@@ -179,6 +179,7 @@ function toLegacyServices(services: PortServices): LegacyPortServices {
     clusterMsOf: machine => services.clusterMsOf(machine),
     onFaults: listener => services.onFaults(listener),
     onPause: listener => services.onPause(listener),
+    after: (ms, callback) => services.after(ms, callback),
     log: (address, event, fields) => services.log(address, event, fields),
     directory: {
       publish: (name, value) => directory.publish(name, value),

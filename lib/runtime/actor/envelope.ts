@@ -97,6 +97,8 @@ export interface AnyActor {
   readonly mailboxMax?: number
   readonly backgroundTimers?: readonly string[]
   readonly keepsRealTime?: true
+  /** A port says with this that a request of its owner only waits for a timeout, so an advance need not wait for it. */
+  readonly isHeldByFault?: (requestId: number) => boolean
   readonly ports?: readonly { readonly name: string }[]
 }
 

@@ -7,8 +7,8 @@ import { neverMs, type Wait } from './pending-deadlines.js'
 export interface StepLimits {
   /** When the first short wait ends, such as that of a retry, on the host's monotonic clock. */
   readonly briefDueMs: number
-  /** Whether an actor waits for a reply under a timeout. */
-  readonly hasRequests: boolean
+  /** Whether an actor waits for a reply under a timeout, or a fault has changed the length of its timers. */
+  readonly isDisturbed: boolean
   /** The actor that has waited longest for real I/O. Its timeouts, and those of its callers, must not be shortened. */
   readonly awaitingIo: string | undefined
   /** When that wait began, or Infinity. */
@@ -25,7 +25,7 @@ const briefWaitMsMax = 1_000
 /** Paused actors do nothing, and those that keep real time do not notice a step, so neither counts. */
 export function stepLimitsOf(actors: ReadonlyMap<string, ActorEntry>): StepLimits {
   let briefDueMs = neverMs
-  let hasRequests = false
+  let isDisturbed = false
   let awaitingIo: string | undefined
   let ioSinceMs = neverMs
   let portTurns = 0
@@ -33,18 +33,19 @@ export function stepLimitsOf(actors: ReadonlyMap<string, ActorEntry>): StepLimit
     if (cell.keepsRealTime) continue
     if (isPort(cell.address)) portTurns += turns
     if (isSuspended) continue
+    isDisturbed ||= !cell.clocksAgree
     for (const wait of cell.waits.on('monotonic')) {
       if (isBrief(wait) && !cell.actor.backgroundTimers?.includes(wait.name))
         briefDueMs = Math.min(briefDueMs, wait.atMs)
       if (!isRequest(wait)) continue
-      hasRequests = true
+      isDisturbed = true
       const sinceMs = wait.atMs - cell.waits.toHostMs(wait.delayMs)
-      if (sinceMs >= ioSinceMs || !isPort(wait.to) || !doesRealWork(actors.get(wait.to))) continue
+      if (sinceMs >= ioSinceMs || !isPort(wait.to) || !doesRealWork(actors.get(wait.to), wait.id)) continue
       awaitingIo = ownerOf(cell.address)
       ioSinceMs = sinceMs
     }
   }
-  return { briefDueMs, hasRequests, awaitingIo, ioSinceMs, portTurns }
+  return { briefDueMs, isDisturbed, awaitingIo, ioSinceMs, portTurns }
 }
 
 const isBrief = ({ kind, delayMs }: Wait): boolean =>
@@ -54,7 +55,8 @@ const isBrief = ({ kind, delayMs }: Wait): boolean =>
 const isRequest = ({ kind, run }: Wait): boolean =>
   kind === 'ask' || kind === 'open' || (kind === 'next' && run?.request?.kind === 'ask')
 
-/** A port that sleeps only imitates slow I/O, as that of a slow disk does. */
-function doesRealWork(port: ActorEntry | undefined): boolean {
-  return port?.paused === false && !port.cell.waits.on('monotonic').some(({ kind }) => kind === 'sleep')
+/** A port that sleeps for a request only imitates slow I/O, as that of a slow disk does. */
+function doesRealWork(port: ActorEntry | undefined, requestId: number): boolean {
+  if (port === undefined || port.paused || port.cell.actor.isHeldByFault?.(requestId)) return false
+  return !port.cell.waits.on('monotonic').some(({ kind, run }) => kind === 'sleep' && run?.request?.id === requestId)
 }

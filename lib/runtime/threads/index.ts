@@ -2,7 +2,7 @@
 // The caller supplies the actors and ports.
 
 export type { ThreadListener } from './actor-event-listener.js'
-export type { AdvanceOutcome, Stall } from './clocks/advance.js'
+export type { AdvanceOutcome, AdvanceProgress, Stall } from './clocks/advance.js'
 export { ClusterClock, machineMs, scaleMax } from './clocks/cluster-clock.js'
 export type { Scheduler } from './clocks/host-timers.js'
 export type { ThreadReport } from './control-protocol.js'

@@ -3,11 +3,12 @@
 import type { PortFactory } from '../actor/index.js'
 import type { PauseChange } from './check-pause-exit-and-memory.js'
 import type { ClusterClock } from './clocks/cluster-clock.js'
+import type { Scheduler } from './clocks/host-timers.js'
 import type { ThreadDirectory } from './control-protocol.js'
 import type { Journal } from './disk/journal.js'
 import type { NetworkFaults } from './links/network-faults.js'
 
-export interface PortServices {
+export interface PortServices extends Pick<Scheduler, 'after'> {
   journal(owner: string): Journal
   readonly dataDir: string
   readonly faults: NetworkFaults

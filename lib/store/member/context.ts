@@ -14,7 +14,7 @@ import type { StoreMemberProtocol } from './protocol.js'
 
 export type MemberTimer =
   | 'wake' // A Raft tick or a lease is due.
-  | 'heartbeatOverdue' // The clock is advancing, and the leader has not been heard from.
+  | 'heartbeatOverdue' // The clock is advancing, and the leader or all followers are silent.
   | 'continueBatch' // The last batch left work for another turn.
   | 'earlyCampaign' // The leader was reported dead, and this member may campaign early.
   | 'commitNotifications' // Delayed commit notifications are due.

@@ -27,7 +27,7 @@ t.test('a slow machine gets longer than a loaded cluster, but a stuck thread onl
 t.test('a program that does not respond is waited for once, and quick I/O always', async t => {
   const patience = new Patience(false)
   const ioSince = (ageMs: number) => (ms: number) => ({ reason: 'io', ioAgeMs: ageMs + ms }) as const
-  t.equal(waitOf(patience, ioSince(0), 0), 3_090)
-  t.equal(waitOf(patience, ioSince(3_090), 0), 0)
+  t.equal(waitOf(patience, ioSince(0), 0), 10_090)
+  t.equal(waitOf(patience, ioSince(10_090), 0), 0)
   t.equal(waitOf(patience, ioSince(0), 0), 100)
 })

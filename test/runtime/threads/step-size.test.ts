@@ -4,7 +4,7 @@ import t from 'tap'
 import { type PendingWaits, type Step, StepSizer } from '../../../lib/runtime/threads/clocks/step-size.js'
 
 const never = Number.POSITIVE_INFINITY
-const calm: PendingWaits = { exactInMs: never, briefInMs: never, hasRequests: false }
+const calm: PendingWaits = { exactInMs: never, briefInMs: never, timerInMs: never, isDisturbed: false }
 const minuteMs = 60_000
 const dayMs = 86_400_000
 
@@ -27,9 +27,12 @@ t.test('a step ends where the first wait that it must not pass does', async t =>
     ['a calm cluster', 1_000, {}, { clusterMs: 1_000, monotonicMs: 1_000 }],
     ['a slow link', 1_000, { exactInMs: 2, briefInMs: 40 }, { clusterMs: 2, monotonicMs: 2 }],
     ['a retry', 1_000, { briefInMs: 40 }, { clusterMs: 40, monotonicMs: 40 }],
+    ['a timer', 1_000, { timerInMs: 700 }, { clusterMs: 700, monotonicMs: 700 }],
+    ['a near timer', 1_000, { timerInMs: 3 }, { clusterMs: 250, monotonicMs: 250 }],
+    ['a timer in a long step', minuteMs, { timerInMs: 700 }, { clusterMs: minuteMs, monotonicMs: minuteMs }],
     ['an overdue delivery', 1_000, { exactInMs: -1 }, { clusterMs: 0, monotonicMs: 0 }],
     ['a retry in a long step', minuteMs, { briefInMs: 40 }, { clusterMs: minuteMs, monotonicMs: 40 }],
-    ['a request in a long step', minuteMs, { hasRequests: true }, { clusterMs: minuteMs, monotonicMs: 1_000 }]
+    ['a request in a long step', minuteMs, { isDisturbed: true }, { clusterMs: minuteMs, monotonicMs: 1_000 }]
   ]
   for (const [title, stepMs, waits, step] of cases)
     t.strictSame(new StepSizer(stepMs, 0).next(dayMs, { ...calm, ...waits }), step, title)
@@ -51,7 +54,7 @@ t.test('in a calm cluster the monotonic clock moves rarely, and catches up at th
 })
 
 t.test('a request that gets stuck in a calm cluster has its whole timeout', async t => {
-  const steps = stepsOf(200_000, 1_000, doneMs => ({ hasRequests: doneMs >= 140_000 && doneMs < 150_000 }))
+  const steps = stepsOf(200_000, 1_000, doneMs => ({ isDisturbed: doneMs >= 140_000 && doneMs < 150_000 }))
   t.ok(totalOf(steps.slice(0, 140), 'monotonicMs') < 140_000, 'the monotonic clock lagged')
   t.strictSame([...new Set(steps.slice(140, 170).map(({ monotonicMs }) => monotonicMs))], [1_000])
 })

@@ -59,6 +59,17 @@ t.test('a follower that has missed a heartbeat asks for short steps, and then ca
   t.equal(overdueTimer(), undefined)
 })
 
+t.test('a leader asks for short steps until its heartbeat gets a response', async t => {
+  const harness = startLeader()
+  const isOverdue = () => harness.cell.waits.all().some(({ name }) => name === 'heartbeatOverdue')
+  harness.skip(1_000)
+  t.ok(isOverdue())
+  const { term, round } = harness.sentRaftMessages().at(-1) as any
+  harness.deliverRaft({ type: 'heartbeatResponse', from: peers[0], to: self, term, round } as any)
+  harness.settle()
+  t.notOk(isOverdue())
+})
+
 t.test('leases and the history keep real time', async t => {
   const harness = startSingleMember()
   const request = (type: string, body?: unknown) => {

@@ -2,14 +2,14 @@
 
 import { fineStepMs } from '../../../runtime/actor/index.js'
 import { formatDuration } from '../../../runtime/std/index.js'
-import type { AdvanceOutcome, Stall } from '../../../runtime/threads/index.js'
+import type { AdvanceOutcome, AdvanceProgress, Stall } from '../../../runtime/threads/index.js'
 
 export interface ClockParams {
   readonly advanceMs?: number
   /** The step size. Timers that are due within one step fire together. */
   readonly stepMs?: number
-  /** The `calmMs` of the last response, if this call continues that advance. */
-  readonly calmMs?: number
+  /** The `progress` of the last response, if this call continues that advance. */
+  readonly progress?: AdvanceProgress | undefined
   readonly scale?: number
 }
 
@@ -52,14 +52,14 @@ export async function advanceClockInSteps(
   const call = callCluster as (params: ClockParams) => Promise<ClockResponse>
   const fineMs = advanceMs > fineMsMax ? ((await call({})).unsettledMs ?? 0) : advanceMs
   const stalls: Stall[] = []
-  let calmMs = 0
+  let progress: AdvanceProgress | undefined
   for (let doneMs = 0, stepsPerCall = stepsPerCallMin; ; ) {
     const startMs = performance.now()
     const isFine = doneMs < fineMs || advanceMs <= fineMsMax
     const stepMs = isFine ? fineStepMs : Math.ceil(advanceMs / coarseSteps)
     const batchMs = Math.min((isFine ? fineMs : advanceMs) - doneMs, stepMs * stepsPerCall)
-    const { clusterTime, timeScale, ...response } = await call({ advanceMs: batchMs, stepMs, calmMs })
-    calmMs = response.calmMs ?? 0
+    const { clusterTime, timeScale, ...response } = await call({ advanceMs: batchMs, stepMs, progress })
+    progress = response.progress
     stalls.push(...(response.stalls ?? []))
     doneMs += batchMs
     if (!onProgress(doneMs) || doneMs >= advanceMs)

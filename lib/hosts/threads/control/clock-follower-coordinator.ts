@@ -13,7 +13,13 @@ import {
   isRunnable,
   listenOnLocalSocket
 } from '../../../runtime/platform/index.js'
-import { confirmActivity, flushSocketReads, type Stall } from '../../../runtime/threads/index.js'
+import {
+  type AdvanceOutcome,
+  type AdvanceProgress,
+  confirmActivity,
+  flushSocketReads,
+  type Stall
+} from '../../../runtime/threads/index.js'
 import type { ClusterActors } from '../read-only-cluster-views.js'
 import { chooseStepMs } from './clock-step-size.js'
 import { ClockFollower, type FollowingProgram } from './connect-program-to-clock.js'
@@ -48,12 +54,12 @@ export interface SkipParams {
    * requests.
    */
   readonly movesTimeouts?: boolean
+  readonly progress?: AdvanceProgress | undefined
 }
 
-export interface SkipReply {
+export interface SkipReply extends AdvanceOutcome {
   readonly skippedMs: number
   readonly steps: number
-  readonly stalls: readonly Stall[]
 }
 
 /** A standby takes over a Lease that it has not seen change for 15 s, so it must see several renewals in that time. */
@@ -155,7 +161,7 @@ export class ClockFollowers {
       !users.every(user => this.#follows(user))
     const stalls: Stall[] = []
     let skippedMs = 0
-    let { steps = 0 } = params
+    let { steps = 0, progress } = params
     for (; (await this.#untilIdle(shouldStop)) && remainingMs(skippedMs) > 0 && !shouldStop(); steps++) {
       const stepMsMax = this.#hasReplicas ? Math.min(replicaStepMsMax, params.stepMsMax) : params.stepMsMax
       const stepInput = { quietMs: runtime.clock.nowMs() - this.#requestedAtMs, steps, stepMsMax }
@@ -163,14 +169,16 @@ export class ClockFollowers {
       const stepMs = Math.min(remainingMs(skippedMs), chooseStepMs(stepInput, timerSets, this.#delayMs))
       // A process that connects during the step gets the new time at once.
       for (const follower of this.#followers) follower.behindMs += stepMs
-      const outcome = await runtime.advanceClock(stepMs, { stepMs, keepsTimeouts: params.movesTimeouts !== true })
+      const keepsTimeouts = params.movesTimeouts !== true
+      const outcome = await runtime.advanceClock(stepMs, { stepMs, keepsTimeouts, progress })
+      progress = outcome.progress
       stalls.push(...outcome.stalls)
       await this.#catchUp()
       skippedMs += stepMs
     }
     // A paused program reads this command when it resumes.
     for (const follower of this.#followers) if (follower.behindMs > 0) void follower.catchUp(this.#aheadMs, true)
-    return { skippedMs, steps, stalls }
+    return { skippedMs, steps, stalls, progress }
   }
 
   async #catchUp(): Promise<void> {

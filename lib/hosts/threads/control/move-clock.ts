@@ -1,7 +1,7 @@
 // Handles the control call that advances the cluster's clock or changes its speed.
 
 import { fineStepMs } from '../../../runtime/actor/index.js'
-import { type AdvanceOutcome, scaleMax } from '../../../runtime/threads/index.js'
+import { type AdvanceOutcome, type AdvanceProgress, scaleMax } from '../../../runtime/threads/index.js'
 import type { ClusterActors } from '../read-only-cluster-views.js'
 import type { ClockParams, ClockResponse } from './advance-clock.js'
 import type { ClockFollowers } from './clock-follower-coordinator.js'
@@ -18,7 +18,7 @@ const faultEffectsMs = 15 * 60_000
 
 export async function moveClock(cluster: ClockedCluster, params: ClockParams): Promise<ClockResponse> {
   const { runtime, followers } = cluster
-  const { advanceMs = 0, stepMs = fineStepMs, calmMs = 0, scale } = params
+  const { advanceMs = 0, stepMs = fineStepMs, progress, scale } = params
   if ((scale ?? 1) !== 1 && followers?.hasFollowers)
     throw new Error('a program follows the clock, so its speed cannot change: advance it instead')
   if (scale !== undefined && !(scale > 0 && scale <= scaleMax))
@@ -26,7 +26,7 @@ export async function moveClock(cluster: ClockedCluster, params: ClockParams): P
   if (!(stepMs > 0)) throw new Error('the clock step must be greater than 0')
   if ((scale ?? 1) !== 1 || advanceMs > 0) await cluster.beforeClockMoves()
   if (scale !== undefined) await runtime.setClockScale(scale)
-  const outcome = await advance(cluster, advanceMs, { stepMs, calmMs })
+  const outcome = await advance(cluster, advanceMs, { stepMs, progress })
   cluster.saveMetadata()
   const nowMs = runtime.clock.nowMs()
   const sinceFaultMs = nowMs - (cluster.loadedFaults?.lastChangeMs ?? Number.NEGATIVE_INFINITY)
@@ -37,11 +37,12 @@ export async function moveClock(cluster: ClockedCluster, params: ClockParams): P
 async function advance(
   { runtime, followers }: ClockedCluster,
   byMs: number,
-  options: { readonly stepMs: number; readonly calmMs: number }
+  options: { readonly stepMs: number; readonly progress: AdvanceProgress | undefined }
 ): Promise<AdvanceOutcome> {
   // Some controllers start after a delay, and would miss a long step.
   if (byMs > 0) await runtime.skipDelays(0)
   if (!(byMs > 0 && followers?.hasFollowers)) return runtime.advanceClock(byMs, options)
-  const { stalls } = await followers.skip({ ms: byMs, stepMsMax: options.stepMs, movesTimeouts: true })
-  return { stalls, calmMs: 0 }
+  const skipParams = { ms: byMs, stepMsMax: options.stepMs, progress: options.progress, movesTimeouts: true }
+  const { stalls, progress } = await followers.skip(skipParams)
+  return { stalls, progress }
 }

@@ -11,10 +11,12 @@ import {
   connectionOptionsFor,
   type DialTarget,
   dialError,
+  dropsAllTraffic,
   encodeHeaders,
   informationalStatusError,
   type Network,
   normalizeCertificateError,
+  type RouteConditions,
   readHeaderFields,
   socketError,
   tlsOptionsFor,
@@ -25,6 +27,8 @@ import { createSocket, familyOf } from './udp-proxy-listener.js'
 
 /** Starts an operation and returns a function that cancels it. A cancelled operation does not call `done`. */
 export type CancellableOperation<T> = (done: (error: Error | undefined, value?: T) => void) => () => void
+
+const clusterTimeoutSlackMs = 50
 
 export function dial(
   network: Network,
@@ -37,6 +41,35 @@ export function dial(
       done(error)
     })
     return () => socket.destroy()
+  }
+}
+
+/** Whether a fault keeps every response from arriving in time. */
+export function isDoomed(route: RouteConditions | undefined, timeoutMs: number): boolean {
+  if (route === undefined) return false
+  const { out, back } = route
+  return dropsAllTraffic(out) || dropsAllTraffic(back) || (out.delayMs ?? 0) + (back.delayMs ?? 0) >= timeoutMs
+}
+
+/** Adds a timeout that follows an advance of the clock. In real time, the operation's own timeout comes first. */
+export function withClusterTimeout<T>(
+  network: Network,
+  request: Destination & { readonly timeoutMs: number },
+  operation: CancellableOperation<T>
+): CancellableOperation<T> {
+  return done => {
+    const cancelTimer = network.services.after(request.timeoutMs + clusterTimeoutSlackMs, () => {
+      cancelOperation()
+      done(dialError('dropped', request))
+    })
+    const cancelOperation = operation((error, value) => {
+      cancelTimer()
+      done(error, value)
+    })
+    return () => {
+      cancelTimer()
+      cancelOperation()
+    }
   }
 }
 

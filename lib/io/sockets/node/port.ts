@@ -50,7 +50,7 @@ import {
   type Transport
 } from '../index.js'
 import { OwnerResponder } from './actor-served-connections.js'
-import { type CancellableOperation, dial, exchange, fetchOnce } from './client.js'
+import { type CancellableOperation, dial, exchange, fetchOnce, isDoomed, withClusterTimeout } from './client.js'
 import { Gateway } from './external-machine-gateway.js'
 import { openTcp } from './open-tcp-listener.js'
 import { Pipe } from './proxied-tcp-connection.js'
@@ -101,9 +101,9 @@ function socketsActor(sockets: Sockets, owner: string): AnyActor {
     translate: (ctx, _, update) => sockets.startOperation(ctx, sockets.publish(natName, update)),
     assign: (ctx, _, assignment) => sockets.startOperation(ctx, sockets.publish(assignmentName, assignment)),
     expose: (ctx, _, { range }) => sockets.startOperation(ctx, sockets.expose(range)),
-    dial: (ctx, _, options) => sockets.startOperation(ctx, dial(sockets.network, sockets.machine, options)),
+    dial: (ctx, _, options) => sockets.startCall(ctx, options, dial(sockets.network, sockets.machine, options)),
     fetch: (ctx, _, request: FetchRequest) =>
-      sockets.startOperation(ctx, fetchOnce(sockets.network, sockets.machine, request)),
+      sockets.startCall(ctx, request, fetchOnce(sockets.network, sockets.machine, request)),
     exchange: (ctx, _, request: ExchangeRequest) =>
       sockets.startOperation(ctx, exchange(sockets.network, sockets.machine, request)),
     sever: (_, __, { from, to }) => sockets.sever(from, to),
@@ -139,8 +139,15 @@ function socketsActor(sockets: Sockets, owner: string): AnyActor {
     init: () => undefined,
     on: on as AnyActor['on'],
     stopping: () => sockets.close(),
+    isHeldByFault: requestId => sockets.isHeldByFault(requestId),
     mailboxMax
   }
+}
+
+interface Operation {
+  readonly deferredReply: DeferredReply<unknown>
+  readonly isDoomed: boolean
+  cancel: () => void
 }
 
 class Sockets {
@@ -149,7 +156,7 @@ class Sockets {
   readonly responder: OwnerResponder
   readonly backends: BackendWatch
   readonly #post: (type: keyof SocketsEvents & string, body: unknown) => void
-  readonly #operations = new Map<number, { readonly deferredReply: DeferredReply<unknown>; cancel: () => void }>()
+  readonly #operations = new Map<number, Operation>()
   readonly #servers = new Map<string, { readonly requested: Listener; close(): void }>()
   readonly #pipes = new Map<number, Pipe>()
   readonly #sessions = new Map<number, UdpSession>()
@@ -174,11 +181,12 @@ class Sockets {
     this.#unsubscribe = services.onFaults(() => this.#resetCutConnections())
   }
 
-  startOperation(ctx: Context<SocketsEvents>, operation: CancellableOperation<unknown>): unknown {
+  startOperation(ctx: Context<SocketsEvents>, operation: CancellableOperation<unknown>, isDoomed = false): unknown {
     if (this.#operations.size >= operationsMax) return reject('overloaded', `${operationsMax} requests are under way`)
     const id = ++this.#lastId
     const entry = {
       deferredReply: (ctx as unknown as { defer(): DeferredReply<unknown> }).defer(),
+      isDoomed,
       cancel: (): void => undefined
     }
     this.#operations.set(id, entry)
@@ -187,6 +195,23 @@ class Sockets {
       this.#post('worked', { id, outcome: error === undefined ? value : errorToRejection(error) })
     })
     return undefined
+  }
+
+  /** Starts an operation that connects to a destination. */
+  startCall(
+    ctx: Context<SocketsEvents>,
+    request: Destination & { readonly from?: string | undefined; readonly timeoutMs: number },
+    operation: CancellableOperation<unknown>
+  ): unknown {
+    const route = this.network.routeTo(request, request.from, this.machine)
+    if (!isDoomed(route, request.timeoutMs)) return this.startOperation(ctx, operation)
+    return this.startOperation(ctx, withClusterTimeout(this.network, request, operation), true)
+  }
+
+  isHeldByFault(requestId: number): boolean {
+    return [...this.#operations.values()].some(
+      ({ deferredReply, isDoomed }) => isDoomed && deferredReply.id === requestId
+    )
   }
 
   finishOperation(ctx: Context<SocketsEvents>, id: number, outcome: unknown): void {

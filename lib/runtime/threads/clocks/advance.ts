@@ -17,13 +17,19 @@ export interface AdvanceOptions {
   readonly stepMs: number
   /** If set, only the cluster clock moves. */
   readonly keepsTimeouts: boolean
-  /** The `calmMs` of the result that this advance continues, or 0. */
+  /** It is set if this call continues an advance. */
+  readonly progress: AdvanceProgress | undefined
+}
+
+/** What a call passes on to the next one of the same advance. */
+export interface AdvanceProgress {
   readonly calmMs: number
+  readonly slowIoMs: number
 }
 
 export interface AdvanceOutcome {
   readonly stalls: readonly Stall[]
-  readonly calmMs: number
+  readonly progress: AdvanceProgress | undefined
 }
 
 /** A part of an advance in which the monotonic clocks could not move. */
@@ -67,8 +73,8 @@ export class Advance {
   constructor(host: AdvanceHost, options: AdvanceOptions) {
     this.#host = host
     this.#options = options
-    this.#patience = new Patience(options.keepsTimeouts)
-    this.#sizer = new StepSizer(options.stepMs, options.calmMs)
+    this.#patience = new Patience(options.keepsTimeouts, options.progress?.slowIoMs)
+    this.#sizer = new StepSizer(options.stepMs, options.progress?.calmMs ?? 0)
   }
 
   /** Resolves when the consequences of the last step have finished. */
@@ -85,7 +91,7 @@ export class Advance {
         )
       }
       await this.#whenIdle(() => undefined)
-      return { stalls: this.#stalls, calmMs: this.#sizer.calmMs }
+      return { stalls: this.#stalls, progress: { calmMs: this.#sizer.calmMs, slowIoMs: this.#patience.slowIoMs } }
     } finally {
       for (const { stepStatus } of this.#host.registry.threads) stepStatus.isObserved = false
     }
@@ -127,7 +133,8 @@ export class Advance {
     return this.#sizer.next(remainingMs, {
       exactInMs: Math.min(...threads.map(({ exactDueMs }) => exactDueMs)) - nowMs,
       briefInMs: Math.min(...threads.map(({ briefDueMs }) => briefDueMs)) - nowMs,
-      hasRequests: threads.some(({ hasRequests }) => hasRequests)
+      timerInMs: Math.min(...threads.map(({ clusterDueMs }) => clusterDueMs)) - this.#host.clock.nowMs(),
+      isDisturbed: threads.some(({ isDisturbed }) => isDisturbed)
     })
   }
 

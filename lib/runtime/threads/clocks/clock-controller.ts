@@ -24,7 +24,7 @@ export class ClockController {
   }
 
   async advance(byMs: number, options: Partial<AdvanceOptions>): Promise<AdvanceOutcome> {
-    const { stepMs = fineStepMs, keepsTimeouts = false, calmMs = 0 } = options
+    const { stepMs = fineStepMs, keepsTimeouts = false, progress } = options
     if (!(byMs >= 0)) throw new RangeError(`cluster time never runs backwards: it cannot be advanced by ${byMs} ms`)
     const host = {
       clock: this.#clock,
@@ -32,8 +32,8 @@ export class ClockController {
       isChanging: () => this.#holds > 0,
       onMoved: this.#onChange
     }
-    if (byMs === 0) return { stalls: [], calmMs }
-    return this.#enqueue(() => new Advance(host, { stepMs, keepsTimeouts, calmMs }).run(byMs))
+    if (byMs === 0) return { stalls: [], progress }
+    return this.#enqueue(() => new Advance(host, { stepMs, keepsTimeouts, progress }).run(byMs))
   }
 
   /** Makes an advance wait until `work` has finished. */

@@ -22,23 +22,24 @@ const underLoad: BusyLimit = { ms: 50, turns: 200, slowMs: 1_000 }
 const brief: BusyLimit = { ms: 50, turns: 0, slowMs: 50 }
 /** I/O always gets this long. */
 const quickIoMs = 100
-/** The total of the longer waits for I/O. It is spent once a program fails to respond. */
-const slowIoMsMax = 3_000
+/** The limit of the longer waits for I/O in one advance. It is enough for a probe to fail three times. */
+const slowIoMsMax = 10_000
 
 /** Quick I/O that never pauses counts as load. */
 const isSlowIo = ({ ioAgeMs = 0 }: Obstruction): boolean => ioAgeMs >= quickIoMs
 
 export class Patience {
+  /** The total of the longer waits for I/O so far. */
+  slowIoMs: number
   readonly #isBrief: boolean
   #busyLimit: BusyLimit
-  #slowIoLeftMs: number
   #lastWaitedMs = 0
 
   /** `isBrief` is for an advance that moves no timeouts, and so can harm none. */
-  constructor(isBrief: boolean) {
+  constructor(isBrief: boolean, slowIoMs = 0) {
     this.#isBrief = isBrief
     this.#busyLimit = isBrief ? brief : patient
-    this.#slowIoLeftMs = isBrief ? 0 : slowIoMsMax
+    this.slowIoMs = isBrief ? slowIoMsMax : slowIoMs
   }
 
   /** Call this after each look at the cluster. The time and the turns count from the start of the step's wait. */
@@ -54,7 +55,7 @@ export class Patience {
   #allows(obstruction: Obstruction, waitedMs: number, turns: number): boolean {
     const limit = this.#busyLimit
     if (!isSlowIo(obstruction)) return waitedMs < (turns < limit.turns ? limit.slowMs : limit.ms)
-    this.#slowIoLeftMs -= waitedMs - this.#lastWaitedMs
-    return this.#slowIoLeftMs > 0
+    this.slowIoMs += waitedMs - this.#lastWaitedMs
+    return this.slowIoMs < slowIoMsMax
   }
 }

@@ -16,7 +16,9 @@ export interface PendingWaits {
   readonly exactInMs: number
   /** The time until a short wait of an actor ends. */
   readonly briefInMs: number
-  readonly hasRequests: boolean
+  /** The time until the next timer on the cluster clock. */
+  readonly timerInMs: number
+  readonly isDisturbed: boolean
 }
 
 export interface Step {
@@ -27,6 +29,8 @@ export interface Step {
 /** Some retries never end, so the steps through short waits grow within this range while there are any. */
 const briefStepMs = { min: 5, max: 250 }
 const growth = 1.2
+/** A fine step ends at the next timer, because a late one would delay all its later periods. Near ones share a step. */
+const timerStepMsMin = 250
 /** Within this time, every component asks its peers something, and so finds out whether they are silent. */
 const calmAfterMs = 20_000
 /** The monotonic clock lags by at most this share of the calm time, and by at most this many steps. */
@@ -47,11 +51,13 @@ export class StepSizer {
   }
 
   next(remainingMs: number, waits: PendingWaits): Step {
-    const fullMs = Math.min(this.#stepMs, remainingMs)
+    const isFine = this.#stepMs <= fineStepMs
+    const timerMs = isFine ? Math.max(waits.timerInMs, timerStepMsMin) : this.#stepMs
+    const fullMs = Math.min(this.#stepMs, remainingMs, timerMs)
     const limitMs = this.#limitMs(waits)
     const monotonicMs = Math.min(fullMs, limitMs)
-    const clusterMs = this.#stepMs > fineStepMs ? fullMs : monotonicMs
-    if (waits.hasRequests || Number.isFinite(waits.exactInMs)) {
+    const clusterMs = isFine ? monotonicMs : fullMs
+    if (waits.isDisturbed || Number.isFinite(waits.exactInMs)) {
       // Catching up would shorten the waits that have begun since.
       this.#lagMs = 0
       this.calmMs = 0
@@ -62,11 +68,11 @@ export class StepSizer {
     return { clusterMs, monotonicMs: clusterMs < remainingMs && this.#mayLag ? 0 : this.#takeLag() }
   }
 
-  #limitMs({ exactInMs, briefInMs, hasRequests }: PendingWaits): number {
+  #limitMs({ exactInMs, briefInMs, isDisturbed }: PendingWaits): number {
     const briefMs = Math.max(briefInMs, this.#briefStepMs)
     const grownMs = Math.min(briefStepMs.max, growth * this.#briefStepMs)
     this.#briefStepMs = Number.isFinite(briefInMs) ? grownMs : briefStepMs.min
-    return Math.max(0, Math.min(exactInMs, briefMs, hasRequests ? fineStepMs : Number.POSITIVE_INFINITY))
+    return Math.max(0, Math.min(exactInMs, briefMs, isDisturbed ? fineStepMs : Number.POSITIVE_INFINITY))
   }
 
   get #mayLag(): boolean {

@@ -12,7 +12,7 @@ export interface IdleThread {
   readonly briefDueMs: number
   /** When the first message on a slow link arrives, or the first save on a slow disk ends. */
   readonly exactDueMs: number
-  readonly hasRequests: boolean
+  readonly isDisturbed: boolean
   /** When the oldest pending I/O began, or Infinity if there is none. */
   readonly ioSinceMs: number
   /** This number changes whenever the thread does I/O through a port. */
@@ -62,7 +62,7 @@ export class StepStatus {
       monotonicDueMs,
       briefDueMs,
       exactDueMs,
-      hasRequests: requests === 1,
+      isDisturbed: requests === 1,
       ioSinceMs,
       portTurns
     }
@@ -74,8 +74,8 @@ export class StepStatus {
 
   /** Call this when the thread is observed, has sent its messages and has nothing to run. */
   publishIdle(thread: IdleThread): void {
-    const { clusterDueMs, monotonicDueMs, briefDueMs, exactDueMs, hasRequests, ioSinceMs, portTurns } = thread
-    this.#numbers.set([clusterDueMs, monotonicDueMs, briefDueMs, exactDueMs, Number(hasRequests), ioSinceMs, portTurns])
+    const { clusterDueMs, monotonicDueMs, briefDueMs, exactDueMs, isDisturbed, ioSinceMs, portTurns } = thread
+    this.#numbers.set([clusterDueMs, monotonicDueMs, briefDueMs, exactDueMs, Number(isDisturbed), ioSinceMs, portTurns])
     Atomics.store(this.#words, idleSlot, 1)
   }
 }

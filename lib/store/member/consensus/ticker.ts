@@ -7,13 +7,14 @@
 // tick comes one interval later. So the member first reads its mailbox, where the leader's heartbeats may be waiting.
 //
 // A step of an advance counts only up to the next heartbeat, so a healthy store exchanges one in each step. A member
-// that has missed one sets a short timer, which makes the steps short, and so its election takes the usual time.
+// that has missed one, or its responses, sets a short timer, which makes the steps short, and so its election takes the
+// usual time.
 
 import { fineStepMs } from '../../../runtime/actor/index.js'
 import type { Raft } from '../../raft/index.js'
 import type { MemberContext } from '../context.js'
 
-type TickTarget = Pick<Raft, 'tick' | 'idleTicks' | 'ticksToHeartbeat'>
+type TickTarget = Pick<Raft, 'tick' | 'idleTicks' | 'ticksToHeartbeat' | 'isLeader'>
 type Clocks = Pick<MemberContext, 'nowMs' | 'skippedMs'>
 
 /** The member wakes at least this often, because the `wake` timer also drives other periodic work. */
@@ -38,6 +39,7 @@ export class Ticker {
   #lastStepMs = Number.NEGATIVE_INFINITY
   /** The ticks up to this time come from a step, so they are all delivered, unlike those of a stall. */
   #owedUntilMs = Number.NEGATIVE_INFINITY
+  #hasHeardSinceStep = true
   #isOverdueTimerSet = false
   /** The time at which the `wake` timer fires, or Infinity if it is not set. */
   #wakeMs = Number.POSITIVE_INFINITY
@@ -60,6 +62,12 @@ export class Ticker {
     for (let tick = 0; tick < idle; tick++) this.#raft.tick()
     if (elapsed <= idleTicks + 1 || this.#owesTick) this.#lastTickMs += idle * this.#tickMs
     else this.#lastTickMs = idle > 0 ? nowMs : nowMs - this.#tickMs // Ticks that were missed in a stall are dropped.
+  }
+
+  /** Call this instead of `catchUp` before giving Raft a peer's messages. */
+  hearFromPeer(clocks: Clocks): void {
+    this.catchUp(clocks)
+    this.#hasHeardSinceStep = true
   }
 
   /** Handles the `wake` timer by delivering the tick that is due, if there is one. */
@@ -108,11 +116,19 @@ export class Ticker {
     this.#owedUntilMs = Math.min(nowMs, this.timeAfter(ticksMax))
     this.#skippedMs = skippedMs
     this.#lastStepMs = nowMs
+    // A short step sends no heartbeat, and so gets no response.
+    if (this.#owedUntilMs >= this.timeAfter(ticksMax)) this.#hasHeardSinceStep = false
     return nowMs
   }
 
+  get #missesPeers(): boolean {
+    const raft = this.#raft
+    if (!raft.isLeader) return raft.ticksToHeartbeat === 0
+    return !this.#hasHeardSinceStep && Number.isFinite(raft.idleTicks)
+  }
+
   #scheduleOverdue(ctx: MemberContext, inMs: number): void {
-    const isOverdue = ctx.nowMs - this.#lastStepMs < advancePauseMsMax && this.#raft.ticksToHeartbeat === 0
+    const isOverdue = ctx.nowMs - this.#lastStepMs < advancePauseMsMax && this.#missesPeers
     if (isOverdue) ctx.timer('heartbeatOverdue', 'monotonic', Math.min(inMs, fineStepMs))
     else if (this.#isOverdueTimerSet) ctx.cancel('heartbeatOverdue')
     this.#isOverdueTimerSet = isOverdue
