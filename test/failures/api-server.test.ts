@@ -89,6 +89,18 @@ t.test('the Service kubernetes lists every API server, and drops one whose lease
   t.strictSame(addresses(), all.slice(0, 2))
 })
 
+t.test('an API server whose clock jumps does not drop the others from the Service kubernetes', async t => {
+  const cluster = new Cluster({ nodes: 0, stores: 1, apiservers: 3 })
+  const revision = () => cluster.get(`${inDefault}/endpoints/kubernetes`).metadata.resourceVersion
+  cluster.wait(5)
+  const before = revision()
+  for (const machine of ['control-0', 'control-1', 'control-2']) {
+    cluster.inject('jump', machine, { byMs: 30_000 })
+    cluster.wait(4)
+  }
+  t.equal(revision(), before)
+})
+
 t.test('all informers of a standby scheduler leave a frozen API server within a minute', async t => {
   const cluster = new Cluster({ nodes: 0, stores: 1, apiservers: 2, schedulers: 2 })
   const [standby] = cluster.host.cluster.parts().filter(({ role, leads }) => role === 'scheduler' && !leads)

@@ -5,7 +5,7 @@
 // leases, so a server deletes any key that it has seen unchanged for the whole lease duration. Clocks of different
 // servers are never compared. Only time during which the store responded counts, so a store outage removes no server.
 
-import { type Flow, sleepBetweenLooks } from '../../../runtime/actor/index.js'
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import type { StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
 import type { LoopbackClient } from '../context/loopback.js'
@@ -38,7 +38,7 @@ export class ServerLeases {
   readonly #replicas: readonly string[] | undefined
   /** The revision of each key, and the time at which we first saw that revision. */
   #seen = new Map<string, { readonly revision: number; readonly sinceMs: number }>()
-  /** The part of the last wait in which the other servers could not renew, because the clock was advanced. */
+  /** How late the last wait ended. If this clock jumped or was advanced, the other servers had no time to renew. */
   #excusedMs = 0
 
   /**
@@ -55,8 +55,11 @@ export class ServerLeases {
 
   /** Call this after a first `renew`. */
   *renewPeriodically(): Flow<void> {
+    const { ctx } = this.#storage
     for (;;) {
-      this.#excusedMs = yield* sleepBetweenLooks(this.#storage.ctx, renewEveryMs)
+      const dueMs = ctx.nowMs + renewEveryMs
+      yield* sleep('monotonic', renewEveryMs)
+      this.#excusedMs = ctx.nowMs - dueMs
       yield* this.renew()
     }
   }
