@@ -14,6 +14,7 @@ import {
   isEphemeral,
   isSidecar
 } from './container-state-snapshot.js'
+import { describeStartError } from './containers/recorded-errors.js'
 import type { ContainerStop } from './pod-sync-plan.js'
 import type { PodHost } from './pod-worker-dependencies.js'
 import type { HandlerOutcome } from './probes/handler-outcome.js'
@@ -49,6 +50,7 @@ export class PodHistory {
   #hasUnwrittenDecision = false
   #isStarting = false // True from the start of a container until the pod is reported ready.
   #probeFailures: Map<string, ProbeFailure> | undefined // Keyed by `container/kind`.
+  #startErrors: Map<string, string> | undefined // Keyed by container.
   #killedRuns: Set<string> | undefined
   #sandboxProblem: string | undefined
 
@@ -88,8 +90,15 @@ export class PodHistory {
 
   started({ name }: Container): void {
     this.#isStarting = true
+    this.#startErrors?.delete(name)
     for (const key of this.#probeFailures?.keys() ?? [])
       if (key.startsWith(`${name}/`)) this.#probeFailures?.delete(key)
+  }
+
+  /** `recordedMessage` replaces the message of the container's waiting state, if that may have expanded variables. */
+  startFailed({ name }: Container, recordedMessage: string | undefined): void {
+    if (recordedMessage === undefined) this.#startErrors?.delete(name)
+    else this.#startErrors = (this.#startErrors ?? new Map()).set(name, recordedMessage)
   }
 
   stopping({ container, stopReason }: ContainerStop): void {
@@ -228,7 +237,8 @@ export class PodHistory {
     if (waiting?.reason === 'CrashLoopBackOff')
       return { text: `waits before it restarts the container ${name} of {}, which keeps exiting (CrashLoopBackOff)` }
     if (waiting !== undefined) {
-      const text = `cannot start the container ${name} of {} (${waiting.reason}): ${waiting.message ?? ''}`
+      const detail = this.#startErrors?.get(name) ?? waiting.message ?? ''
+      const text = `cannot start the container ${name} of {} (${waiting.reason}): ${detail}`
       return { text, causes: this.#host.faults.causesOf(pod, container, fault => fault.effect === 'pull') }
     }
     if (run?.phase !== 'running') return undefined
@@ -245,12 +255,10 @@ export class PodHistory {
   }
 }
 
-function describeExit({ resources }: Container, { reason, message = '' }: ContainerRun): string | undefined {
-  // The runtime's message ends with the name of the program and the error. It has none of the arguments.
-  if (reason === 'StartError')
-    return `its program could not be started: ${message.replace(/^.*?(?=exec: )/s, '').slice(0, detailLengthMax)}`
+function describeExit(container: Container, { reason, message = '' }: ContainerRun): string | undefined {
+  if (reason === 'StartError') return `its program could not be started: ${describeStartError(container, message)}`
   if (reason !== 'OOMKilled') return undefined
-  const limit = resources?.limits?.memory
+  const limit = container.resources?.limits?.memory
   return limit === undefined
     ? 'it ran out of memory (OOMKilled)'
     : `it used more memory than its limit of ${limit} (OOMKilled)`

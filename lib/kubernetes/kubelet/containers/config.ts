@@ -221,9 +221,13 @@ export const validateFqdn = (pod: Pod, nodeName: string): string | undefined =>
 
 /**
  * Returns upstream's error message (makeMounts) for the first invalid subPathExpr, or undefined if all are valid. The
- * API server has already validated plain subPaths.
+ * API server has already validated plain subPaths. The message quotes the path, or the expression if `quoted` says so.
  */
-export function validateSubPathExprs({ volumeMounts = [] }: Container, env: Env): string | undefined {
+export function validateSubPathExprs(
+  { volumeMounts = [] }: Container,
+  env: Env,
+  quoted: 'path' | 'expression' = 'path'
+): string | undefined {
   for (const { subPathExpr = '' } of volumeMounts) {
     const names = [...subPathExpr.matchAll(/\$\$|\$\(([^()]*)\)/g)].flatMap(([, name]) =>
       name === undefined ? [] : [name]
@@ -231,8 +235,9 @@ export function validateSubPathExprs({ volumeMounts = [] }: Container, env: Env)
     const missing = names.filter(name => (getOwn(env, name) ?? '') === '')
     if (missing.length > 0) return `missing value for ${[...new Set(missing)].sort().join(', ')}`
     const subPath = expandVariables(subPathExpr, env)
-    if (subPath.startsWith('/')) return `error SubPath \`${subPath}\` must not be an absolute path`
-    if (subPath.split('/').includes('..')) return `unable to provision SubPath \`${subPath}\`: must not contain '..'`
+    const text = quoted === 'path' ? subPath : subPathExpr
+    if (subPath.startsWith('/')) return `error SubPath \`${text}\` must not be an absolute path`
+    if (subPath.split('/').includes('..')) return `unable to provision SubPath \`${text}\`: must not contain '..'`
   }
   return undefined
 }

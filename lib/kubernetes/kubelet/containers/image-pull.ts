@@ -31,6 +31,8 @@ export interface PullFailure {
   readonly ok: false
   /** The container's waiting state. It is absent if the pull was cancelled. */
   readonly waiting?: { readonly reason: string; readonly message: string }
+  /** It replaces the waiting state's message in the record of causes. */
+  readonly recordedMessage?: string
   readonly retryAtMs: number
   readonly pullBackOff?: PullBackOff
 }

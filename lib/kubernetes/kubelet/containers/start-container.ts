@@ -21,6 +21,7 @@ import {
 import { configRetryMs, type PullBackOff, type PullFailure, pullCancelled, pullImage } from './image-pull.js'
 import { runsMock, withOptionalReferences } from './mocked-pod.js'
 import { runOf } from './pod-state-recovery.js'
+import { describeRuntimeError } from './recorded-errors.js'
 import { annotateHostPorts } from './remapped-port-annotations.js'
 
 export interface ContainerStartRequest extends ContainerConfigRequest {
@@ -59,9 +60,7 @@ export function* startContainer(host: PodHost, initialRequest: ContainerStartReq
     : ({ ok: true, env: {} } as const)
   const configError = environment.ok
     ? (verifyRunAsNonRoot(pod, container, pulled.user) ??
-      (hasEnvironment
-        ? (validateFqdn(pod, host.facts.name) ?? validateSubPathExprs(container, environment.env))
-        : undefined))
+      (hasEnvironment ? validateFqdn(pod, host.facts.name) : undefined))
     : environment.message
   if (!environment.ok || configError !== undefined)
     return reportFailure(
@@ -70,18 +69,26 @@ export function* startContainer(host: PodHost, initialRequest: ContainerStartReq
       'CreateContainerConfigError',
       withMissingInputHint(host.runtime, pod.metadata.namespace ?? '', configError ?? '')
     )
+  const subPathError = hasEnvironment ? validateSubPathExprs(container, environment.env) : undefined
+  if (subPathError !== undefined) {
+    const failure = reportFailure(host, request, 'CreateContainerConfigError', subPathError)
+    return { ...failure, recordedMessage: validateSubPathExprs(container, environment.env, 'expression') ?? '' }
+  }
   const started = yield* host.runtime.startBare?.(bareConfig(host, request, pulled), pod) ??
     host.runtime.start({
       ...containerConfig(host, { ...request, volumes: role === 'idle' ? [] : volumes }, pulled, environment.env),
       ...(role && { role })
     })
-  if (!started.ok)
-    return reportFailure(
+  if (!started.ok) {
+    const { code, detail } = started.error
+    const failure = reportFailure(
       host,
       request,
-      started.error.code === 'unfit' ? 'CreateContainerConfigError' : 'RunContainerError',
-      started.error.detail
+      code === 'unfit' ? 'CreateContainerConfigError' : 'RunContainerError',
+      detail
     )
+    return { ...failure, recordedMessage: describeRuntimeError(container, detail) }
+  }
   const subject = eventReferenceOf({ pod, container, init })
   const includesName = !host.gates.has('ContainerEventsWithoutName')
   // With thousands of pods, events make up most of the writes. A runtime that runs no programs therefore gets no

@@ -178,6 +178,7 @@ export class PodContainers {
     const result = yield* startContainer(this.#host, request)
     if (!result.ok) {
       if (result.pullBackOff !== undefined) record.pullBackOff = result.pullBackOff
+      this.#owner.history.startFailed(container, result.recordedMessage)
       return this.set(container.name, {
         pendingOperation: undefined,
         waiting: result.waiting,

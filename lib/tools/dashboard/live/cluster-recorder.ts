@@ -9,7 +9,13 @@ import { tracePort } from '../../../io/trace/index.js'
 import type { ServerProtocol, StoreClient } from '../../../kubernetes/apiserver/index.js'
 import { RevisionTimes } from '../../../observability/history/cluster/index.js'
 import { ask, type Context, type Flow, ownerOf, type Ref } from '../../../runtime/actor/index.js'
-import { type HistoryRecord, ownershipOnlySuffix, streamOf, type TraceRecord } from '../../../runtime/trace/index.js'
+import {
+  type HistoryRecord,
+  type NoteRecord,
+  ownershipOnlySuffix,
+  streamOf,
+  type TraceRecord
+} from '../../../runtime/trace/index.js'
 import { HistoryBuffer, isWarningLine, type ObjectText } from '../stream/index.js'
 import { ObjectFeed, type ObjectIdentity } from './object-feed.js'
 import { TraceClock } from './trace-clock.js'
@@ -174,11 +180,12 @@ export class ClusterRecorder {
   }
 
   #addTraceRecord(record: TraceRecord): void {
+    if (record.what === 'note') return void this.#pending.push(withoutOutput(record))
     if (record.what !== 'message') return void this.#pending.push(record)
     const { from, to } = record
     const isOwn = this.#isOwn(from) || this.#isOwn(to)
     if (isOwn && !from.endsWith('/apiserver') && !to.endsWith('/apiserver')) return
-    const isSensitive = record.text !== '' && sensitivePorts.some(port => from.endsWith(port) || to.endsWith(port))
+    const isSensitive = record.text !== '' && (sensitiveAddress.test(from) || sensitiveAddress.test(to))
     this.#pending.push(isSensitive ? { ...record, text: '' } : record)
   }
 
@@ -190,8 +197,14 @@ export class ClusterRecorder {
 const isWarning = (record: TraceRecord | ObjectText): boolean =>
   record.what === 'object text' && isWarningLine(record.text)
 
+/** What a container has printed may have the value of a Secret. */
+function withoutOutput(note: NoteRecord): NoteRecord {
+  const { output: _, ...fields } = note.fields
+  return { ...note, fields }
+}
+
 /**
- * The text of messages to and from these I/O ports is removed, because the ports handle tokens, passwords, encryption
- * keys and the audit log.
+ * The text of messages to and from these addresses is removed. The I/O ports handle tokens, passwords, encryption keys
+ * and the audit log. Containers and their runtimes handle variables, commands and output.
  */
-const sensitivePorts = [':secrets', ':named-files', ':local-grpc']
+const sensitiveAddress = /:(secrets|named-files|local-grpc)$|\/(containers|runc|container-\w+)(:|$)/

@@ -16,6 +16,7 @@ import { decodePackedValue } from '../../../runtime/std/index.js'
 import { type ObjectRecord, redactSecret } from '../../../runtime/trace/index.js'
 import type { StoreEvent, StoreKeyValue } from '../../../store/storage/index.js'
 import type { ObjectText } from '../stream/index.js'
+import { SecretCopies } from './secret-copies.js'
 
 type FeedRecord = ObjectRecord | ObjectText
 
@@ -39,6 +40,7 @@ export interface ObjectListener {
 
 const objectKeys = { key: '/registry/', end: '/registry0' }
 const eventKeys = { key: '/registry/events/', end: '/registry/events0' }
+const secretsPrefix = '/registry/secrets/'
 const allButEvents = [
   { key: objectKeys.key, end: eventKeys.key },
   { key: eventKeys.end, end: objectKeys.end }
@@ -73,6 +75,7 @@ export class ObjectFeed {
   readonly #store: StoreClient
   readonly #listener: ObjectListener
   readonly #existingKeys = new Set<string>()
+  readonly #secretCopies = new SecretCopies()
   #revision = 0
   /** The keys that have been reported. They are tracked only until the Events are loaded. */
   #reportedKeys: Set<string> | undefined = new Set()
@@ -158,6 +161,7 @@ export class ObjectFeed {
       if (typeof kvs === 'string') return undefined
       all = all.concat(kvs)
     }
+    this.#noteSecrets(all)
     return all
   }
 
@@ -185,7 +189,7 @@ export class ObjectFeed {
         const nextUs = this.#startUs.get(key) ?? startUs
         const isReported = reported.get(key) === modRevision
         lastUs = Math.max(lastUs, isReported ? nextUs : this.#writtenUs(event.kv, startUs))
-        return isReported ? [] : (toFeedRecord(Math.min(lastUs, nextUs), event) ?? [])
+        return isReported ? [] : (this.#toRecord(Math.min(lastUs, nextUs), event) ?? [])
       })
       this.#listener.onEarlierVersions(records)
       break
@@ -196,7 +200,7 @@ export class ObjectFeed {
 
   #reportUnchanged(kvs: readonly StoreKeyValue[], startUs: number): void {
     const unreported = kvs.filter(({ key }) => this.#reportedKeys?.has(key.slice(objectKeys.key.length)) !== true)
-    const records = unreported.flatMap(kv => toFeedRecord(this.#writtenUs(kv, startUs), { type: 'put', kv }) ?? [])
+    const records = unreported.flatMap(kv => this.#toRecord(this.#writtenUs(kv, startUs), { type: 'put', kv }) ?? [])
     for (const { key } of records) this.#existingKeys.add(key)
     this.#listener.onUnchanged(records)
   }
@@ -268,7 +272,7 @@ export class ObjectFeed {
     this.#revision = revision
     return this.#reportRecords([
       ...deletedKeys.map(key => ({ what: 'object', atUs: nowUs, revision, key, object: null }) as const),
-      ...changed.map(kv => toFeedRecord(Math.max(this.#lastUs, this.#writtenUs(kv, nowUs)), { type: 'put', kv }))
+      ...changed.map(kv => this.#toRecord(Math.max(this.#lastUs, this.#writtenUs(kv, nowUs)), { type: 'put', kv }))
     ])
   }
 
@@ -277,7 +281,7 @@ export class ObjectFeed {
     const records = events.map(event => {
       const writtenUs = this.#listener.usOfRevision(event.kv.modRevision, () => nowUs)
       this.#lastUs = Math.max(this.#lastUs, writtenUs)
-      return toFeedRecord(this.#lastUs, event)
+      return this.#toRecord(this.#lastUs, event)
     })
     this.#reportRecords(records)
   }
@@ -308,15 +312,21 @@ export class ObjectFeed {
     const clusterMs = parseTime(newest)
     return clusterMs === undefined ? 0 : this.#listener.usAt(clusterMs)
   }
-}
 
-function toFeedRecord(atUs: number, event: StoreEvent): FeedRecord | undefined {
-  const { type, kv } = event
-  if (type === 'put' && kv.key.startsWith(objectKeys.key)) {
-    const key = kv.key.slice(objectKeys.key.length)
-    const text = formatObjectLine(atUs, key, kv)
-    if (text !== undefined) return { what: 'object text', atUs, key, text }
+  /** A list is sorted by key, so its Secrets may come after the pods that use them. */
+  #noteSecrets(kvs: readonly StoreKeyValue[]): void {
+    for (const kv of kvs) if (kv.key.startsWith(secretsPrefix)) this.#toRecord(0, { type: 'put', kv })
   }
-  const record = decodeStoreEvent(atUs, event)
-  return record && redactSecret(record)
+
+  #toRecord(atUs: number, event: StoreEvent): FeedRecord | undefined {
+    const { type, kv } = event
+    if (type === 'put' && kv.key.startsWith(objectKeys.key)) {
+      const key = kv.key.slice(objectKeys.key.length)
+      const text = formatObjectLine(atUs, key, kv)
+      if (text !== undefined) return { what: 'object text', atUs, key, text: this.#secretCopies.hide(key, text) }
+    }
+    const record = decodeStoreEvent(atUs, event)
+    if (record?.object?.kind === 'Secret') this.#secretCopies.add(record.object)
+    return record && JSON.parse(this.#secretCopies.hide(record.key, JSON.stringify(redactSecret(record))))
+  }
 }
