@@ -146,6 +146,11 @@ export class PortHarness implements DispatcherHost, PortServices {
     return () => undefined
   }
 
+  after(ms: number, callback: () => void): () => void {
+    const timer = setTimeout(callback, ms)
+    return () => clearTimeout(timer)
+  }
+
   onFaults(changed: () => void): () => void {
     this.#faultListeners.add(changed)
     return () => this.#faultListeners.delete(changed)

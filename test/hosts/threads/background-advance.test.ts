@@ -10,7 +10,7 @@ async function finalProgress(advance) {
 }
 
 t.test('an advance reports its warnings, and a second one is rejected while it runs', async t => {
-  const advance = new BackgroundAdvance(async () => ({ lags: [{ reason: 'busy', name: 'a/store', ms: 5000 }] }))
+  const advance = new BackgroundAdvance(async () => ({ stalls: [{ reason: 'busy', name: 'a/store', ms: 5000 }] }))
   advance.start(360_000)
   t.throws(() => advance.start(1000), /already being advanced/)
   const { doneMs, warnings } = await finalProgress(advance)
