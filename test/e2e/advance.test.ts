@@ -67,6 +67,18 @@ t.test('components experience an advance', { timeout }, async t => {
     t.strictSame(await leaders(), first)
   })
 
+  await t.test('the probes of a paused pod time out, although that takes longer than a program gets', async t => {
+    const livenessProbe = { httpGet: { port: 80 }, timeoutSeconds: 40, failureThreshold: 2 }
+    const spec = { terminationGracePeriodSeconds: 1, containers: [{ name: 'web', image: 'nginx', livenessProbe }] }
+    const probed = { ...pod, metadata: { name: 'probed' }, spec }
+    await client.create(probed)
+    await client.until(probed, current => current?.status?.phase === 'Running')
+    await chaos.pause('pod/probed')
+    await clock.advance(2 * minuteMs)
+    t.ok((await client.until(probed, Boolean)).status.containerStatuses[0].restartCount > 0)
+    await chaos.heal({ all: true })
+  })
+
   await t.test('the requests of a partitioned kubelet time out, so `why` names the partition', async t => {
     await client.create(pod)
     await client.until(pod, current => current?.status?.phase === 'Running')

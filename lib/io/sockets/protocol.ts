@@ -215,6 +215,8 @@ export interface FetchRequest extends Destination {
   readonly body?: Uint8Array
   readonly from?: string
   readonly timeoutMs: number
+  /** Whether a fault has paused the server. An advance of the clock then does not wait for its response. */
+  readonly isServerPaused?: boolean
   /** A separate timeout for establishing the connection. */
   readonly connectTimeoutMs?: number
   readonly bodyBytesMax: number

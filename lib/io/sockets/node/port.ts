@@ -200,11 +200,11 @@ class Sockets {
   /** Starts an operation that connects to a destination. */
   startCall(
     ctx: Context<SocketsEvents>,
-    request: Destination & { readonly from?: string | undefined; readonly timeoutMs: number },
+    request: Destination & Pick<FetchRequest, 'from' | 'timeoutMs' | 'isServerPaused'>,
     operation: CancellableOperation<unknown>
   ): unknown {
     const route = this.network.routeTo(request, request.from, this.machine)
-    if (!isDoomed(route, request.timeoutMs)) return this.startOperation(ctx, operation)
+    if (!request.isServerPaused && !isDoomed(route, request.timeoutMs)) return this.startOperation(ctx, operation)
     return this.startOperation(ctx, withClusterTimeout(this.network, request, operation), true)
   }
 

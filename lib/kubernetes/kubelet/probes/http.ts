@@ -23,10 +23,18 @@ export const redirectsMax = 10
 export const redirectStatuses = new Set([301, 302, 303, 307, 308])
 const portsDefault: Readonly<Record<string, number>> = { http: 80, https: 443 }
 
+interface ProbeEndpoint {
+  readonly address: string
+  readonly port: number
+  readonly timeoutMs: number
+  /** Whether a fault has paused the container at that address. */
+  readonly isPaused?: boolean
+}
+
 export function* probeHttp(
   host: PodHost,
   get: NonNullable<LifecycleHandler['httpGet']>,
-  { address, port, timeoutMs }: { readonly address: string; readonly port: number; readonly timeoutMs: number },
+  { address, port, timeoutMs, isPaused = false }: ProbeEndpoint,
   purpose: 'probe' | 'lifecycle'
 ): Flow<HandlerOutcome> {
   const path = get.path === undefined || get.path === '' ? '/' : get.path
@@ -52,6 +60,7 @@ export function* probeHttp(
       headers,
       from: host.facts.hostIp,
       timeoutMs: remainingMs,
+      isServerPaused: isPaused,
       bodyBytesMax
     })
     if (!outcome.ok) {

@@ -93,9 +93,9 @@ export function* runHandler(
     port,
     timeoutMs
   }
-  return handler.httpGet === undefined
-    ? yield* tcp(host, endpoint)
-    : yield* probeHttp(host, handler.httpGet, endpoint, purpose)
+  if (handler.httpGet === undefined) return yield* tcp(host, endpoint)
+  const isPaused = endpoint.address === target.podIp && host.faults.pauses(target.pod, target.container)
+  return yield* probeHttp(host, handler.httpGet, { ...endpoint, isPaused }, purpose)
 }
 
 export const isSimulated = ({ runtime }: PodHost, { image = '' }: Container): boolean =>

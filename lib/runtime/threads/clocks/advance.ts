@@ -69,10 +69,12 @@ export class Advance {
   readonly #stalls: Stall[] = []
   readonly #patience: Patience
   #portTurns: number | undefined
+  #threads: readonly ThreadHandle[]
 
   constructor(host: AdvanceHost, options: AdvanceOptions) {
     this.#host = host
     this.#options = options
+    this.#threads = host.registry.threads
     this.#patience = new Patience(options.keepsTimeouts, options.progress?.slowIoMs)
     this.#sizer = new StepSizer(options.stepMs, options.progress?.calmMs ?? 0)
   }
@@ -91,6 +93,7 @@ export class Advance {
         )
       }
       await this.#whenIdle(() => undefined)
+      this.#noticeRestarts()
       return { stalls: this.#stalls, progress: { calmMs: this.#sizer.calmMs, slowIoMs: this.#patience.slowIoMs } }
     } finally {
       for (const { stepStatus } of this.#host.registry.threads) stepStatus.isObserved = false
@@ -129,6 +132,7 @@ export class Advance {
   }
 
   #sizeStep(remainingMs: number, threads: readonly IdleThread[]): Step {
+    this.#noticeRestarts()
     const nowMs = this.#monotonicMs
     return this.#sizer.next(remainingMs, {
       exactInMs: Math.min(...threads.map(({ exactDueMs }) => exactDueMs)) - nowMs,
@@ -136,6 +140,13 @@ export class Advance {
       timerInMs: Math.min(...threads.map(({ clusterDueMs }) => clusterDueMs)) - this.#host.clock.nowMs(),
       isDisturbed: threads.some(({ isDisturbed }) => isDisturbed)
     })
+  }
+
+  /** A component that keeps exiting is restarted after a back-off, which must not be late. */
+  #noticeRestarts(): void {
+    const before = this.#threads
+    this.#threads = this.#host.registry.threads
+    if (before.length !== this.#threads.length || before.at(-1) !== this.#threads.at(-1)) this.#sizer.endCalm()
   }
 
   #move({ clusterMs, monotonicMs }: Step): void {

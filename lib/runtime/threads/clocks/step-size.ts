@@ -38,7 +38,7 @@ const lagShareMax = 1 / 3
 const lagStepsMax = 60
 
 export class StepSizer {
-  /** For how long no request has been stuck, and no fault has delayed anything. */
+  /** For how long no request has been stuck, no fault has delayed anything, and no component has started or exited. */
   calmMs: number
   readonly #stepMs: number
   #briefStepMs = briefStepMs.min
@@ -57,15 +57,17 @@ export class StepSizer {
     const limitMs = this.#limitMs(waits)
     const monotonicMs = Math.min(fullMs, limitMs)
     const clusterMs = isFine ? monotonicMs : fullMs
-    if (waits.isDisturbed || Number.isFinite(waits.exactInMs)) {
-      // Catching up would shorten the waits that have begun since.
-      this.#lagMs = 0
-      this.calmMs = 0
-    }
+    if (waits.isDisturbed || Number.isFinite(waits.exactInMs)) this.endCalm()
     if (Number.isFinite(limitMs)) return { clusterMs, monotonicMs }
     this.calmMs += clusterMs
     this.#lagMs += clusterMs
     return { clusterMs, monotonicMs: clusterMs < remainingMs && this.#mayLag ? 0 : this.#takeLag() }
+  }
+
+  /** The lag is dropped, because catching up would shorten the waits that have begun since. */
+  endCalm(): void {
+    this.#lagMs = 0
+    this.calmMs = 0
   }
 
   #limitMs({ exactInMs, briefInMs, isDisturbed }: PendingWaits): number {
