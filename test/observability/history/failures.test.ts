@@ -162,6 +162,17 @@ for (const [action, component, options, expected] of leaderFaults)
     t.match(sentencesOf(cluster.why(component)).join(' '), expected)
   })
 
+t.test('a leader that a higher term deposed does not say that it had lost its majority', async t => {
+  const elections = [1, 2, 3, 4, 5, 6].map(seed => {
+    const cluster = new ExplainedCluster({ nodes: 0, stores: 3, preVote: false }, seed)
+    cluster.inject('partition', 'store:leader,store:follower', { forMs: 4_000 })
+    cluster.wait(10)
+    return cluster.why('store').text.replace(/\s+/g, ' ')
+  })
+  t.match(elections.join(' '), /became the leader for term \d+, because it had stepped down for a higher term/)
+  t.notMatch(elections.join(' '), /had a majority again/)
+})
+
 t.test('a store without a quorum says which faults keep it from having a leader', async t => {
   const cluster = new ExplainedCluster({ nodes: 1, stores: 3 })
   for (const machine of ['control-1', 'control-2']) cluster.inject('kill', machine, { stayDown: true })

@@ -87,9 +87,10 @@ export class LeadershipHistory {
     const { leader } = this.#known
     const forMs = ctx.nowMs - (this.#loss?.atMs ?? ctx.nowMs) + this.#detectionMs
     const causes: Cause[] = [{ type: 'silence', address: leader, forMs, reportedOn: resignations }]
-    if (leader === ctx.self) return { reason: 'it had a majority again', causes }
-    if (this.#hasLeaderExited) return { reason: `${leader} had exited`, causes }
     const hasTimedOut = this.#loss?.isSameTerm === true
+    if (leader === ctx.self)
+      return { reason: hasTimedOut ? 'it had a majority again' : 'it had stepped down for a higher term', causes }
+    if (this.#hasLeaderExited) return { reason: `${leader} had exited`, causes }
     return {
       reason: hasTimedOut ? `it had not heard from ${leader} for an election timeout` : `${leader} had stopped leading`,
       causes
