@@ -281,6 +281,34 @@ t.test('a CronJob explains its runs, and the Jobs that it deletes or does not st
   ])
 })
 
+t.test('an annotation is not a change of the spec, although it raises the generation of a Deployment', async t => {
+  const cluster = new WorkloadCluster()
+  cluster.create('deployments', 'web')
+  cluster.patch(`${apps}/deployments/web`, { spec: { replicas: 3 } })
+  cluster.patch(`${apps}/deployments/web`, { metadata: { annotations: { note: 'hello' } } })
+  t.strictSame(cluster.steps('deployment/web'), ['You scaled the Deployment from 1 to 3.'])
+  cluster.patch(`${apps}/deployments/web`, { metadata: { annotations: { note: 'bye' } }, spec: { minReadySeconds: 1 } })
+  t.strictSame(cluster.steps('deployment/web'), ['You changed the spec of the Deployment.'])
+})
+
+t.test('an autoscaler that scales against its metric names its stabilization window', async t => {
+  const cluster = new WorkloadCluster()
+  const containers = [{ name: 'main', image: 'nginx', resources: { requests: { cpu: '100m' } } }]
+  const template = templateOf('web', { 'kabuki.dev/cpu-usage': '5m' }, { containers })
+  cluster.create('deployments', 'web', { replicas: 4, template })
+  const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' }
+  cluster.request('POST', '/apis/autoscaling/v1/namespaces/default/horizontalpodautoscalers', {
+    metadata: { name: 'web' },
+    spec: { scaleTargetRef, maxReplicas: 6, targetCPUUtilizationPercentage: 50 }
+  })
+  cluster.wait(60)
+  cluster.patch(`${apps}/deployments/web`, { spec: { replicas: 2 } }, 30)
+  t.equal(
+    cluster.steps('deployment/web').at(-1),
+    'horizontal-pod-autoscaler scaled the Deployment from 2 to 4, because its stabilization window had an earlier recommendation of 4 replicas, although cpu was at 5% with a target of 50%, which asked for 1 replica.'
+  )
+})
+
 t.test('an autoscaler gives its metric, its limit and its lack of metrics', async t => {
   const cluster = new WorkloadCluster()
   const containers = [{ name: 'main', image: 'nginx', resources: { requests: { cpu: '100m' } } }]

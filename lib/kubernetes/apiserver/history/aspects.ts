@@ -2,7 +2,8 @@
 // never an object's data.
 //
 // Every kind has `terminating`, `finalizers`, `owner`, `spec` (the generation), `replicas`, `suspended`, `phase` and
-// some conditions, as far as it has those fields. `labels` and `template` have no value, and only change.
+// some conditions, as far as it has those fields. `labels` and `template` have no value, and only change. So does
+// `annotations`, which says that a new generation has the same spec.
 
 import type {
   CronJob,
@@ -25,6 +26,8 @@ export interface Aspects {
   /** The aspects that have no value are compared as text, because a verb may change the old object in place. */
   readonly labels: string | undefined
   readonly template: string | undefined
+  /** A Deployment's spec without its template. Its generation also counts changes of its annotations. */
+  readonly settings?: string
 }
 
 /** The fields that many kinds share. A custom resource may give them any type. */
@@ -82,7 +85,8 @@ export function aspectsOf(kind: string, object: ApiObject, isStatusWrite: boolea
   if (Array.isArray(status?.conditions)) addConditions(values, status.conditions)
   addKindValues.get(kind)?.(values, object as never)
   if (isStatusWrite) return { values, labels: undefined, template: undefined }
-  return { values, labels: JSON.stringify(metadata.labels), template: JSON.stringify(spec?.template) }
+  const aspects = { values, labels: JSON.stringify(metadata.labels), template: JSON.stringify(spec?.template) }
+  return kind === 'Deployment.apps' ? { ...aspects, settings: JSON.stringify({ ...spec, template: null }) } : aspects
 }
 
 /** Returns the names of the aspects that differ. */
@@ -92,6 +96,9 @@ export function changedAspects(before: Aspects, after: Aspects): string[] {
   for (const name in before.values) if (after.values[name] === undefined) changes.push(name)
   if (!isSameJson(before.labels, after.labels)) changes.push('labels')
   if (!isSameJson(before.template, after.template)) changes.push('template')
+  const mayBeAnnotated = after.settings !== undefined && changes.every(name => ['spec', 'labels'].includes(name))
+  if (mayBeAnnotated && changes.includes('spec') && isSameJson(before.settings, after.settings))
+    changes.push('annotations')
   return changes
 }
 

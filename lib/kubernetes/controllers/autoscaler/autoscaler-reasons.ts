@@ -39,7 +39,7 @@ export function explainRescale(
   autoscaler: HorizontalPodAutoscaler,
   scale: Scale,
   replicas: number,
-  proposal: { readonly replicas: number; readonly description: string } | undefined
+  proposal: { readonly replicas: number; readonly description: string; readonly stabilized: number } | undefined
 ): Why {
   const causes = [lastChangeOf(autoscaler, 'spec')]
   if (proposal === undefined) {
@@ -49,8 +49,11 @@ export function explainRescale(
       causes: [...causes, lastChangeOf(scale, 'replicas')]
     }
   }
-  const limit = proposal.replicas === replicas ? '' : `, which asked for ${formatCount(proposal.replicas, 'replica')}`
-  return { reason: proposal.description + limit, causes }
+  const { description, stabilized } = proposal
+  const request = `${description}, which asked for ${formatCount(proposal.replicas, 'replica')}`
+  if (stabilized === proposal.replicas) return { reason: stabilized === replicas ? description : request, causes }
+  const recommendation = `an earlier recommendation of ${formatCount(stabilized, 'replica')}`
+  return { reason: `its stabilization window had ${recommendation}, although ${request}`, causes }
 }
 
 const limitFields = new Map([

@@ -50,7 +50,7 @@ interface TargetScale {
 interface DesiredSize {
   readonly replicas: number
   readonly reason: string // The reason as upstream words it in events.
-  readonly proposal?: HighestProposal
+  readonly proposal?: HighestProposal & { readonly stabilized: number }
 }
 
 interface HighestProposal {
@@ -185,7 +185,7 @@ class AutoscalerController {
     if (current > 0 && current < minReplicas) return { replicas: minReplicas, reason: belowMinReason }
     const proposal = yield* this.#computeReplicasForMetrics(key, autoscaler, scale, draft)
     if (proposal === undefined) return undefined
-    const { replicas, ableToScale, scalingLimited, history } = normalizeDesiredReplicas(
+    const { replicas, stabilized, ableToScale, scalingLimited, history } = normalizeDesiredReplicas(
       autoscaler,
       current,
       proposal.replicas,
@@ -199,7 +199,7 @@ class AutoscalerController {
     return {
       replicas: Math.max(replicas, minReplicas),
       reason: proposal.replicas > current ? `${proposal.name} above target` : fallbackReason,
-      proposal
+      proposal: { ...proposal, stabilized }
     }
   }
 

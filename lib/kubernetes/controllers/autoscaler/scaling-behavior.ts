@@ -14,6 +14,8 @@ export const emptyScalingHistory: ScalingHistory = { recommendations: [], scaleE
 
 export interface NormalizedReplicas {
   readonly replicas: number
+  /** The count after the stabilization windows, and before the limits. */
+  readonly stabilized: number
   readonly ableToScale: ConditionDetails
   readonly scalingLimited: ConditionDetails & { readonly isLimited: boolean }
   readonly history: ScalingHistory
@@ -56,6 +58,7 @@ export function normalizeDesiredReplicas(
   const { replicas, reason, message } = clampReplicas(current, stabilized, limits, behavior !== undefined)
   return {
     replicas,
+    stabilized,
     ableToScale:
       stabilized === desired
         ? readyForNewScale

@@ -64,7 +64,9 @@ export function changesToExplain(history: History, object: string): Change[] {
   const latest = isDecisionLater ? [decision] : []
   if (last === undefined) return latest.length > 0 ? latest : lineage.slice(0, 1)
   const specChange =
-    last.entry.state?.spec === undefined ? undefined : lineage.find(write => changes(write, 'spec', 'created'))
+    last.entry.state?.spec === undefined
+      ? undefined
+      : lineage.find(write => changes(write, 'spec', 'created') && !changes(write, 'annotations'))
   if (specChange !== undefined)
     return isHealthy(last) && last.entry.state?.Progressing === undefined
       ? [specChange, ...latest]

@@ -59,7 +59,7 @@ const phrases: Readonly<Record<string, (transition: Transition) => string>> = {
   NoExecute: describeTaints('NoExecute'),
   owner: ({ after }) =>
     after.owner === undefined ? 'removed the owner of {}' : `gave {} the owner ${after.owner.replace('/', ' ')}`,
-  spec: () => 'changed the spec of {}',
+  spec: ({ write }) => `changed the ${write.changes.includes('annotations') ? 'annotations' : 'spec'} of {}`,
   edits: () => 'changed the spec of {}',
   phase: ({ after }) => `marked {} ${after.phase ?? 'as having no phase'}`,
   Failed: ({ after }) => (after.Failed === 'True' ? 'marked {} Failed' : 'no longer reported {} as Failed'),
