@@ -6,7 +6,7 @@
 
 import { setImmediate as nextIteration, setTimeout as sleep } from 'node:timers/promises'
 import type { ThreadHandle } from '../main/thread-handle.js'
-import type { ThreadRegistry } from '../main/thread-registry.js'
+import type { ActorPlacement, ThreadRegistry } from '../main/thread-registry.js'
 import { type ClusterClock, machineMs } from './cluster-clock.js'
 import { type Obstruction, Patience } from './patience.js'
 import { type Step, StepSizer } from './step-size.js'
@@ -69,12 +69,12 @@ export class Advance {
   readonly #stalls: Stall[] = []
   readonly #patience: Patience
   #portTurns: number | undefined
-  #threads: readonly ThreadHandle[]
+  #parts: readonly ActorPlacement[]
 
   constructor(host: AdvanceHost, options: AdvanceOptions) {
     this.#host = host
     this.#options = options
-    this.#threads = host.registry.threads
+    this.#parts = host.registry.parts
     this.#patience = new Patience(options.keepsTimeouts, options.progress?.slowIoMs)
     this.#sizer = new StepSizer(options.stepMs, options.progress?.calmMs ?? 0)
   }
@@ -142,11 +142,11 @@ export class Advance {
     })
   }
 
-  /** A component that keeps exiting is restarted after a back-off, which must not be late. */
+  /** An actor that keeps exiting is restarted after a back-off, which must not be late. */
   #noticeRestarts(): void {
-    const before = this.#threads
-    this.#threads = this.#host.registry.threads
-    if (before.length !== this.#threads.length || before.at(-1) !== this.#threads.at(-1)) this.#sizer.endCalm()
+    const { parts } = this.#host.registry
+    if (parts !== this.#parts) this.#sizer.endCalm()
+    this.#parts = parts
   }
 
   #move({ clusterMs, monotonicMs }: Step): void {

@@ -38,7 +38,7 @@ const lagShareMax = 1 / 3
 const lagStepsMax = 60
 
 export class StepSizer {
-  /** For how long no request has been stuck, no fault has delayed anything, and no component has started or exited. */
+  /** For how long no request has been stuck, no fault has delayed anything, and no actor has started or exited. */
   calmMs: number
   readonly #stepMs: number
   #briefStepMs = briefStepMs.min
