@@ -41,6 +41,15 @@ t.test('an eviction leads back to the kill, and waits for the dead kubelet', asy
   t.notMatch(waitsOf(cluster.why('pod/forever')), /evict/)
 })
 
+t.test('a node that has recovered is explained with its failure, also after its taint is gone', async t => {
+  const cluster = new ExplainedCluster({ nodes: 2, stores: 1 })
+  cluster.inject('kill', 'worker-1', { stayDown: true })
+  cluster.wait(70)
+  cluster.inject('resume', 'worker-1')
+  cluster.wait(20)
+  t.match(sentencesOf(cluster.why('node/worker-1')).join(' '), /^You killed worker-1\..* unreachable.* ready/)
+})
+
 t.test('a pod is not evicted while three of five nodes are dead', async t => {
   const cluster = new ExplainedCluster({ nodes: 5, stores: 1 })
   cluster.runPod('web', { nodeName: 'worker-3' })

@@ -46,6 +46,17 @@ export const isSameRequest = ({ entry: first }: Write, { entry: second }: Write)
 
 const isHealthy = ({ entry }: Write): boolean => healthConditions.some(type => entry.state?.[type] === 'True')
 
+const healthTaints = ['node.kubernetes.io/unreachable', 'node.kubernetes.io/not-ready']
+
+/** Whether a write only removes the taint of a node that is ready again. */
+function followsRecovery(history: History, write: Write): boolean {
+  const taintsOf = (version: Write | undefined): string[] => version?.entry.state?.NoExecute?.split(',') ?? []
+  const before = taintsOf(history.write(write.entry.previous))
+  const kept = before.filter(key => !healthTaints.includes(key))
+  const isOnlyTaint = importantAspects(history, write).join() === 'NoExecute'
+  return isOnlyTaint && isHealthy(write) && taintsOf(write).join() === kept.join()
+}
+
 /**
  * Returns the changes to explain. That is the last important one, with these additions:
  * - What happens after a deletion has begun only follows from it.
@@ -57,7 +68,7 @@ export function changesToExplain(history: History, object: string): Change[] {
   const deletion = lineage.filter(write => changes(write, 'deleted', 'terminating'))
   if (deletion[0] !== undefined)
     return deletion.filter(write => write === deletion[0] || !isSameRequest(write, deletion[0] as Write))
-  const last = lineage.find(write => isImportant(history, write))
+  const last = lineage.find(write => isImportant(history, write) && !followsRecovery(history, write))
   const decision = history.changesOf(object).findLast(change => !isWrite(change))
   const isDecisionLater =
     decision !== undefined && decision.position > (last ?? lineage.at(-1) ?? { position: -1 }).position
