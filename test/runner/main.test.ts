@@ -48,7 +48,7 @@ t.test('a file passes only if it ends normally, and no assertion fails or is ski
 t.test('the files of a suite are reported one by one', async t => {
   const { status, stdout } = run(['test/kubernetes/topology'])
   t.equal(status, 0)
-  t.match(stdout, /^(ok +\d+\.\d s {2}test\/topology\/.*\.test\.ts\n){2,}\nAssertions: [1-9]/)
+  t.match(stdout, /^(ok +\d+\.\d s {2}test\/kubernetes\/topology\/.*\.test\.ts\n){2,}\nAssertions: [1-9]/)
 })
 
 t.test('a command that would run no test fails, and says what to do', async t => {

@@ -29,7 +29,7 @@ export const timerAndSaveCases: readonly SemanticsCase[] = [
       t.ok((fired()[1]?.fields.clusterMs as number) - (fired()[0]?.fields.clusterMs as number) >= 3_600_000)
       t.ok(
         (fired()[1]?.fields.nowMs as number) - before < 60_000,
-        'the real clock did not advance with the cluster clock'
+        'the monotonic clock did not move with the cluster clock'
       )
     }
   },

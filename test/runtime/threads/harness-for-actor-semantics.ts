@@ -82,7 +82,7 @@ export class HostHarness implements Harness {
   }
 
   advanceCluster(ms: number): Promise<void> {
-    return this.runtime.advanceClock(ms)
+    return this.runtime.advanceClock(ms, { stepMs: ms, keepsTimeouts: true })
   }
 
   readonly setLinks: Harness['setLinks'] = links => this.runtime.setFaults(networkFaultsOf(links))
