@@ -14,11 +14,11 @@ import {
   isEphemeral,
   isSidecar
 } from './container-state-snapshot.js'
-import { describeStartError } from './containers/recorded-errors.js'
 import type { ContainerStop } from './pod-sync-plan.js'
 import type { PodHost } from './pod-worker-dependencies.js'
 import type { HandlerOutcome } from './probes/handler-outcome.js'
 import type { ProbeKind } from './probes/probe-state.js'
+import { describeStartError } from './recorded-errors.js'
 
 interface ProbeFailure {
   readonly detail: string

@@ -40,5 +40,6 @@ export type {
 } from './record.js'
 export { redactSecret } from './redact-secrets.js'
 export { matchesSearchTerms, parseSearchTerms } from './search-terms.js'
+export { SecretFilter } from './secret-filter.js'
 export { streamOf } from './stream-number-of-message.js'
 export { parseWatchEventSummary, type WatchEventSummary } from './watch-event-summary.js'

@@ -5,7 +5,6 @@ export { formatAcceptLines, parseAcceptFile } from './accept-file.js'
 export { type Finding, findingId, mergeFindings, type PodChain, violationFindings } from './finding.js'
 export { findingsHtml, verdictWords } from './html.js'
 export { formatJunitXml, type TestCase } from './junit.js'
-export { SecretFilter } from './secret-filter.js'
 export {
   acceptedLines,
   fieldLines,

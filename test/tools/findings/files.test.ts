@@ -4,7 +4,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
-import { findingId, formatAcceptLines, parseAcceptFile, SecretFilter } from '../../../lib/tools/findings/index.js'
+import { SecretFilter } from '../../../lib/runtime/trace/index.js'
+import { findingId, formatAcceptLines, parseAcceptFile } from '../../../lib/tools/findings/index.js'
 import { addToAcceptFile, readAcceptFile } from '../../../lib/tools/findings/node/index.js'
 
 t.test('any finding is read back from an accept file as exactly its id', async t => {

@@ -9,6 +9,7 @@ import { formatGoDuration } from '../crash-back-off.js'
 import { fetchEnvironment } from '../inputs/fetch-volume-and-env-sources.js'
 import { withMissingInputHint } from '../inputs/missing-input-hint.js'
 import { eventReferenceOf, formatPod, type PodHost } from '../pod-worker-dependencies.js'
+import { describeRuntimeError } from '../recorded-errors.js'
 import { hasPath, imageFiles } from '../volumes/image-volume.js'
 import {
   bareConfig,
@@ -21,7 +22,6 @@ import {
 import { configRetryMs, type PullBackOff, type PullFailure, pullCancelled, pullImage } from './image-pull.js'
 import { runsMock, withOptionalReferences } from './mocked-pod.js'
 import { runOf } from './pod-state-recovery.js'
-import { describeRuntimeError } from './recorded-errors.js'
 import { annotateHostPorts } from './remapped-port-annotations.js'
 
 export interface ContainerStartRequest extends ContainerConfigRequest {

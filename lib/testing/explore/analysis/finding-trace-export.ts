@@ -8,11 +8,11 @@ import type { HistoryEntry } from '../../../kubernetes/apiserver/index.js'
 import {
   formatTraceLine,
   redactSecret,
+  SecretFilter,
   type TracedObject,
   type TraceRecord,
   traceVersion
 } from '../../../runtime/trace/index.js'
-import { SecretFilter } from '../../../tools/findings/index.js'
 import type { Finding } from './findings.js'
 import { NameNormalizer, noNamePatterns } from './name-normalizer.js'
 import { phasesOf, type RecordedRun, type StoreChange, type TimelineMark } from './recorded-run.js'

@@ -6,7 +6,7 @@ import path from 'node:path'
 import { text as readText } from 'node:stream/consumers'
 import type { ClusterStatus } from '../../../kubernetes/health/index.js'
 import type { Event, Pod } from '../../../kubernetes/kinds/index.js'
-import { SecretFilter } from '../../findings/index.js'
+import { SecretFilter } from '../../../runtime/trace/index.js'
 import type { Manifest } from '../../manifests/index.js'
 import {
   type Experiment,

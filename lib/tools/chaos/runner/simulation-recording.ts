@@ -1,8 +1,7 @@
 // Keeps the trace of a run in the simulator, and writes it as debug files if the run does not pass.
 
 import type { Event } from '../../../kubernetes/kinds/index.js'
-import { formatTraceLine, type TraceRecord, traceVersion } from '../../../runtime/trace/index.js'
-import { SecretFilter } from '../../findings/index.js'
+import { formatTraceLine, SecretFilter, type TraceRecord, traceVersion } from '../../../runtime/trace/index.js'
 import type { Manifest } from '../../manifests/index.js'
 import type { ExperimentReport } from '../experiment/index.js'
 import { DebugFiles } from './debug-files.js'

@@ -2,7 +2,7 @@
 // expanded command or the output of a probe there, and people publish traces.
 
 import type { TracedObject } from '../../../runtime/trace/index.js'
-import { SecretFilter } from '../../findings/index.js'
+import { SecretFilter } from '../../../runtime/trace/index.js'
 
 interface KnownSecret {
   readonly id: string

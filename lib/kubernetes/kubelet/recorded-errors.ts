@@ -1,8 +1,8 @@
 // Words a container's start errors for the record of causes. The runtime sees expanded variables, and its messages may
 // quote them in any form. So they are left out if a variable comes from a Secret, and the spec is quoted instead.
 
-import { environmentSources } from '../../container-environment/index.js'
-import type { Container } from '../../kinds/index.js'
+import { environmentSources } from '../container-environment/index.js'
+import type { Container } from '../kinds/index.js'
 
 const lengthMax = 300
 const systemErrorPattern =

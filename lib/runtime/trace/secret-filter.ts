@@ -1,6 +1,6 @@
-// Hides the values of Secret objects in the files that a failure leaves, because people upload those from CI.
+// Hides the values of Secret objects in traces and in the files that a failure leaves, because people share those.
 
-import { decodeBase64, encodeBase64, tryAtob } from '../../runtime/std/index.js'
+import { decodeBase64, encodeBase64, tryAtob } from '../std/index.js'
 
 interface MaybeSecret {
   readonly kind?: string
