@@ -38,6 +38,7 @@ import { Exchange } from './filters/filter.js'
 import type { StartupState } from './filters/hold-until-ready.js'
 import { RequestRecorder } from './filters/request-history.js'
 import { FlowControlReconciler } from './flowcontrol/reconciler.js'
+import { causesOfRejection } from './history/rejection-causes.js'
 import type { ServerOptions } from './options.js'
 import { RealNodeReconciler } from './real-nodes/csr-and-taint-reconciler.js'
 import { requestFromHttp, requestFromMessage } from './request/incoming-request.js'
@@ -305,9 +306,10 @@ export class ApiServer {
     shutdown.openMessages++
     try {
       const response = yield* this.#chain.serve(new Exchange({ by, from }, incoming))
-      return response === undefined
-        ? failIndefinitely('down', 'connection reset by peer')
-        : { status: response.reply.status, body: response.reply.body }
+      if (response === undefined) return failIndefinitely('down', 'connection reset by peer')
+      const { status, body } = response.reply
+      const causes = this.#ctx.keepsHistory ? causesOfRejection(response) : undefined
+      return causes === undefined ? { status, body } : { status, body, causes }
     } finally {
       shutdown.openMessages--
     }

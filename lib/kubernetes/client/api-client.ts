@@ -29,6 +29,7 @@ import {
 } from '../object/index.js'
 import type { ApiRef, ApiRequest, ApiResponse, MetadataOnlyMode } from './api-protocol.js'
 import { BackOff } from './back-off.js'
+import { causesOfFailure } from './failed-requests.js'
 import { formatQuery, type ObjectName, type Query, type Resource, resourcePath, resources } from './resource.js'
 import { type ApiError, type ApiResult, failed, isStatus, ok, statusError, transportError } from './result.js'
 import type { WriteTracker } from './unobserved-write-tracker.js'
@@ -411,7 +412,9 @@ export class ApiClient {
   }
 
   *#sendWithRetries(request: ApiRequest, timeoutMs: number, options: RequestOptions): Flow<ApiResult<unknown>> {
-    const deadlineMs = this.#ctx.nowMs + timeoutMs
+    const startedMs = this.#ctx.nowMs
+    const deadlineMs = startedMs + timeoutMs
+    const failedServers: ApiRef[] = []
     const backOff = new BackOff(retryLimits, this.#ctx.random)
     for (let attempts = 1; ; attempts++) {
       const remainingMs = Math.max(1, deadlineMs - this.#ctx.nowMs)
@@ -421,10 +424,22 @@ export class ApiClient {
       const result = outcome.ok ? decodeResponse(outcome.value, options) : failed(failureToApiError(outcome.error))
       if (outcome.ok) this.recordContact(apiserver)
       else if (this.#hasLostConnection(apiserver, outcome.error)) this.reportFailure(apiserver)
-      if (!result.ok && hasLostStore(result.error)) this.reportFailure(apiserver)
-      if (!outcome.ok && options.failsFast === true && attempts >= this.#options.apiservers.length) return result
-      const delayMs = this.#retryDelayMs(request, outcome, result, attempts, backOff)
-      if (delayMs === undefined || this.#ctx.nowMs + delayMs >= deadlineMs) return result
+      if (result.ok) return result
+      const { error } = result
+      if (hasLostStore(error)) this.reportFailure(apiserver)
+      if (!failedServers.includes(apiserver)) failedServers.push(apiserver)
+      const failsNow = !outcome.ok && options.failsFast === true && attempts >= this.#options.apiservers.length
+      const delayMs = failsNow ? undefined : this.#retryDelayMs(request, outcome, error, attempts, backOff)
+      if (delayMs === undefined || this.#ctx.nowMs + delayMs >= deadlineMs) {
+        if (!this.#ctx.keepsHistory) return result
+        const causes = causesOfFailure(error, {
+          path: request.path,
+          servers: outcome.ok ? [apiserver] : failedServers,
+          forMs: this.#ctx.nowMs - startedMs,
+          causes: outcome.ok ? outcome.value.causes : undefined
+        })
+        return causes.length === 0 ? result : failed({ ...error, causes })
+      }
       if (delayMs > 0) yield { step: 'sleep', clock: 'monotonic', delayMs }
     }
   }
@@ -439,12 +454,10 @@ export class ApiClient {
   #retryDelayMs(
     request: ApiRequest,
     outcome: Outcome<ApiResponse>,
-    result: ApiResult<unknown>,
+    error: ApiError,
     attempts: number,
     backOff: BackOff
   ): number | undefined {
-    if (result.ok) return undefined
-    const { error } = result
     if (outcome.ok) {
       const afterSeconds = error.status.details?.retryAfterSeconds ?? 0
       if (!error.retryable || afterSeconds <= 0 || attempts > retryAfterAttemptsMax) return undefined

@@ -4,7 +4,7 @@
 // address is its identity. Bodies are the same UTF-8 JSON bytes that are sent over sockets, unless the client requests
 // a reduced form. The receiver parses them.
 
-import type { Attribution, Ref, Stream } from '../../runtime/actor/index.js'
+import type { Attribution, Cause, Ref, Stream } from '../../runtime/actor/index.js'
 
 export interface ApiProtocol {
   request(request: ApiRequest): ApiResponse
@@ -40,4 +40,6 @@ export interface ApiRequest {
 export interface ApiResponse {
   readonly status: number
   readonly body: Uint8Array
+  /** What made the server reject the request, such as a fault or a policy. */
+  readonly causes?: readonly Cause[]
 }

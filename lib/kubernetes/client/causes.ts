@@ -14,6 +14,9 @@ export const lastChangeOf = ({ metadata }: Pick<ApiObject, 'metadata'>, ...aspec
   aspects
 })
 
+/** Returns the last important change of an object of which only the kind and the name are known. */
+export const lastChangeOfNamed = (object: ApiObject): Cause => ({ type: 'object', object: historyNameOf(object) })
+
 /** Returns the removal of an object. With a UID in its metadata, only the removal of that very object counts. */
 export const deletionOf = (object: ApiObject): Cause => ({
   type: 'deletion',

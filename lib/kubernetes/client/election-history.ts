@@ -5,9 +5,12 @@ import type { Lease } from '../kinds/index.js'
 import type { Candidate } from '../names/index.js'
 import { historyNameOf } from '../object/index.js'
 import { lastChangeOf } from './causes.js'
+import { describeFailure, extendCauses } from './failed-requests.js'
+import type { ApiError } from './result.js'
 
 /** A graceful stop releases the Lease within the renew deadline, which is much shorter. */
 const stopMsMax = 60_000
+const causesMax = 4
 
 /** `old` is the Lease that the candidate overwrites, which has expired or is free. */
 export function attributeTakeover(old: Lease | undefined, candidate: Candidate): Attribution {
@@ -28,22 +31,31 @@ export const attributeRelease = (address: string): Attribution => ({
 })
 
 interface FailedRenewal {
-  /** The API servers that the leader tried during `deadlineMs`. */
-  readonly servers: readonly string[]
+  /** The errors of the leader's requests during `deadlineMs`. */
+  readonly errors: readonly ApiError[]
   readonly deadlineMs: number
-  /** The last message with which a server refused the write, as it does for an admission webhook. */
-  readonly rejection: string | undefined
+  /** How long the attempts took. It is longer than the deadline if the leader was paused. */
+  readonly forMs: number
 }
 
 /** `lease` is the last state that the leader saw. */
 export function attributeLoss(
   lease: Lease,
   candidate: Candidate,
-  { servers, deadlineMs, rejection }: FailedRenewal
+  { errors, deadlineMs, forMs }: FailedRenewal
 ): Attribution {
   const holder = lease.spec?.holderIdentity ?? ''
   if (holder !== '' && holder !== candidate.identity)
     return { reason: `${candidate.addressOf(holder) ?? holder} had taken it`, causes: [lastChangeOf(lease, 'holder')] }
-  const reason = `it had not been able to renew it for ${deadlineMs / 1000} s${rejection === undefined ? '' : ` (${rejection})`}`
-  return { reason, causes: [{ type: 'request', servers: [...new Set(servers)], forMs: deadlineMs }] }
+  // The last request gets only the time that is left, so its timeout says nothing if the others were rejected.
+  const isCutShort = errors.length > 1 && errors.at(-1)?.reason === 'timeout'
+  const failures = isCutShort ? errors.slice(0, -1) : errors
+  const last = failures.at(-1)
+  const detail = last === undefined ? '' : ` (${describeFailure(last)})`
+  const causes = failures.flatMap(error => extendCauses(error.causes ?? [], forMs))
+  const distinct = new Map(causes.map(cause => [JSON.stringify(cause), cause]))
+  return {
+    reason: `it had not been able to renew it for ${deadlineMs / 1000} s${detail}`,
+    causes: [...distinct.values()].slice(-causesMax)
+  }
 }

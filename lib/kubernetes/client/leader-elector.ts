@@ -29,6 +29,7 @@ import { BackOff } from './back-off.js'
 import { attributeLoss, attributeRelease, attributeTakeover } from './election-history.js'
 import { EventRecorder } from './event-recorder.js'
 import { resourcePath, resources } from './resource.js'
+import type { ApiError } from './result.js'
 
 /** The actor of a candidate must handle this message, and pass the exits of other actors to `handleDown`. */
 export interface CandidateProtocol {
@@ -73,8 +74,6 @@ const electionDefaults = { leaseDurationMs: 15_000, renewDeadlineMs: 10_000, ret
 
 const encoder = new TextEncoder()
 const backOffBaseMs = 20
-/** Admission and authorization refuse a write with these. */
-const rejectionCodes = [400, 403, 500]
 const identityTimeoutMs = 1_000
 // As in client-go, a candidate's retry period is extended by up to this multiple of the period.
 const jitterFactor = 1.2
@@ -89,7 +88,8 @@ export class LeaderElector {
   #campaignFlow: FlowHandle | undefined
   #resignation: FlowHandle | undefined
   #leading = false
-  #rejection: string | undefined
+  /** The errors since the leader last began to renew its Lease. */
+  #errors: ApiError[] = []
   /** True while the campaign sleeps between two attempts, and so may be restarted. */
   #isStandingBy = false
   #awaitedHolder = ''
@@ -325,8 +325,7 @@ export class LeaderElector {
   *#renewBeforeDeadline(): Flow<boolean> {
     const { retryPeriodMs, renewDeadlineMs, candidate } = this.#options
     const deadlineMs = this.#ctx.nowMs + renewDeadlineMs
-    const server = this.#client.apiserver
-    this.#rejection = undefined
+    this.#errors = []
     while (this.#ctx.nowMs < deadlineMs) {
       const nextAttemptMs = Math.min(this.#ctx.nowMs + retryPeriodMs, deadlineMs)
       if (yield* this.#renew(deadlineMs)) return true
@@ -334,9 +333,9 @@ export class LeaderElector {
     }
     const lease = this.#observedLease?.lease as Lease
     const why = attributeLoss(lease, candidate, {
-      servers: [server, this.#client.apiserver],
+      errors: this.#errors,
       deadlineMs: renewDeadlineMs,
-      rejection: this.#rejection
+      forMs: this.#ctx.nowMs - deadlineMs + renewDeadlineMs
     })
     this.#ctx.recordDecision(historyNameOf(lease), 'gave up {} and exited', why)
     return false
@@ -362,6 +361,7 @@ export class LeaderElector {
       if (this.#isHeldByOther()) return false
     } else if (read.error.reason !== 'NotFound') {
       this.#ctx.log('lease not read', { name, reason: read.error.reason, message: read.error.message })
+      if (this.#leading) this.#errors.push(read.error)
       return false
     }
     if (!this.#leading) this.#isFailover = read.ok
@@ -389,7 +389,7 @@ export class LeaderElector {
         : yield* this.#client.update(resources.leases, { ...old, spec }, options)
     if (written.ok) this.#observe(written.value)
     else this.#ctx.log('lease not written', { name, reason: written.error.reason, message: written.error.message })
-    if (!written.ok && rejectionCodes.includes(written.error.code)) this.#rejection = written.error.message
+    if (!written.ok && this.#leading) this.#errors.push(written.error)
     return written.ok
   }
 

@@ -1,6 +1,6 @@
 // The result of an API call. An error is returned as a value, and states whether the request may have taken effect.
 
-import type { Failure } from '../../runtime/actor/index.js'
+import type { Cause, Failure } from '../../runtime/actor/index.js'
 import type { Status } from '../object/index.js'
 
 export type ApiResult<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: ApiError }
@@ -22,6 +22,8 @@ export interface ApiError {
   readonly retryable: boolean
   /** Whether it is certain that the request had no effect and never will. */
   readonly definite: boolean
+  /** What made the request fail, for the cluster's history. */
+  readonly causes?: readonly Cause[]
 }
 
 export const ok = <T>(value: T): ApiResult<T> => ({ ok: true, value })

@@ -9,12 +9,14 @@ export type Cause =
   | number
   | string
   | StateCause
+  | ObjectCause
   | DeletionCause
   | FaultCause
   | MachineFaultCause
   | ExitCause
   | SilenceCause
   | RequestCause
+  | ServiceCause
   | CacheCause
 
 /** The write that gave one aspect of an object the value that it had at a revision. */
@@ -23,6 +25,12 @@ export interface StateCause {
   readonly revision: number
   /** The last write that changed any of these counts. */
   readonly aspects: readonly string[]
+}
+
+/** The last important change of an object, for an author that knows only its name. There need not be one. */
+export interface ObjectCause {
+  readonly type: 'object'
+  readonly object: string
 }
 
 /** The removal of an object. Without a UID, it is the last removal of an object with this name. */
@@ -72,6 +80,19 @@ export interface RequestCause {
   readonly type: 'request'
   readonly servers: readonly string[]
   readonly forMs: number
+  /** The plural name of the requested resource. */
+  readonly resource?: string | undefined
+  /** Set if the server responded with an error of its own, so that the link to it is not the cause. */
+  readonly hasResponded?: true | undefined
+}
+
+/** For some time, the author has had no response from the pods of a Service. */
+export interface ServiceCause {
+  readonly type: 'service'
+  readonly object: string
+  /** The pod that the author connected to. It is absent if the Service had no ready endpoint. */
+  readonly pod?: string | undefined
+  readonly forMs: number
 }
 
 /**
@@ -117,9 +138,19 @@ export interface WriteEntry {
   readonly changes: readonly string[]
   /** The values of the object's aspects after the write. */
   readonly state?: Readonly<Record<string, string>> | undefined
+  /** The paths of the first fields of the spec that changed, and how many more there are. */
+  readonly fields?: readonly string[] | undefined
+  readonly moreFields?: number | undefined
+  readonly images?: readonly ImageChange[] | undefined
   /** The UID of a removed object. */
   readonly uid?: string | undefined
   readonly why?: Attribution | undefined
+}
+
+export interface ImageChange {
+  readonly container: string
+  readonly from: string
+  readonly to: string
 }
 
 /** Something that a component did or observed without writing to the API, such as killing a container. */
@@ -164,6 +195,21 @@ export interface FaultEntry {
   readonly effect: FaultEffect
   /** The affected machines and actors, and links in the form `from>to`, where `*` stands for any machine. */
   readonly targets: readonly string[]
+  /** The first of the affected pods that existed when the fault began. */
+  readonly pods?: readonly string[] | undefined
+  /** Set if the fault is over once it has struck, like a kill after which the target restarts. */
+  readonly isInstant?: true | undefined
+  /** How strong a fault of a link, disk or clock is. Releases before 0.8.0 did not record it. */
+  readonly strength?: FaultStrength | undefined
+}
+
+export interface FaultStrength {
+  /** The longest time that is added to a message or a sync, or by which timers fire early. */
+  readonly delayMs: number
+  /** The fraction of messages or syncs that fail. */
+  readonly failShare: number
+  /** The speed of a clock. */
+  readonly rate: number
 }
 
 /** A fault of the API has affected a request or a watch of an actor. */
@@ -173,7 +219,22 @@ export interface FaultHitEntry {
   readonly client: string
 }
 
-export type HistoryEntry = WriteEntry | DecisionEntry | HoldEntry | FaultEntry | FaultHitEntry
+/** An API server has kept an actor waiting for a response, for much of the time that the request had. */
+export interface StallEntry {
+  readonly type: 'stall'
+  readonly client: string
+  /** The plural name of the requested resource. */
+  readonly resource: string
+  readonly causes: readonly Cause[]
+}
+
+/** A lossy link has dropped a message of the actor that records this. */
+export interface DropEntry {
+  readonly type: 'drop'
+  readonly to: string
+}
+
+export type HistoryEntry = WriteEntry | DecisionEntry | HoldEntry | FaultEntry | FaultHitEntry | StallEntry | DropEntry
 
 /** Each tier has its own limit, so that heartbeats cannot push out changes, and changes cannot push out faults. */
 export type HistoryTier = 'faults' | 'changes' | 'routine'

@@ -35,6 +35,7 @@ const isOptionalText = optional(isText)
 
 const isCauseObject = oneOf({
   state: shape({ revision: isNumber, aspects: isTexts }),
+  object: shape({ object: isText }),
   deletion: shape({ object: isText, uid: isOptionalText }),
   fault: shape({ id: isText }),
   machineFault: shape({ machine: isText, action: isText }),
@@ -45,7 +46,8 @@ const isCauseObject = oneOf({
     reportedOn: isOptionalText,
     lease: optional(shape({ object: isText, revision: isNumber }))
   }),
-  request: shape({ servers: isTexts, forMs: isNumber }),
+  request: shape({ servers: isTexts, forMs: isNumber, resource: isOptionalText }),
+  service: shape({ object: isText, pod: isOptionalText, forMs: isNumber }),
   cache: shape({ server: isText, uid: isText, withinMs: isNumber })
 })
 const isCauses = listOf(value => isNumber(value) || isText(value) || isCauseObject(value))
@@ -63,6 +65,9 @@ const entryChecks: Readonly<Record<HistoryEntry['type'], Check>> = {
     subresource: isOptionalText,
     changes: isTexts,
     state: optional(isTextMap),
+    fields: optional(isTexts),
+    moreFields: optional(isNumber),
+    images: optional(listOf(shape({ container: isText, from: isText, to: isText }))),
     uid: isOptionalText,
     why: optional(isAttribution)
   }),
@@ -75,8 +80,19 @@ const entryChecks: Readonly<Record<HistoryEntry['type'], Check>> = {
     causes: optional(isCauses),
     waitsFor: optional(isTexts)
   }),
-  fault: shape({ phase: isText, id: isText, action: isText, text: isText, effect: isText, targets: isTexts }),
-  hit: shape({ id: isText, client: isText })
+  fault: shape({
+    phase: isText,
+    id: isText,
+    action: isText,
+    text: isText,
+    effect: isText,
+    targets: isTexts,
+    pods: optional(isTexts),
+    strength: optional(shape({ delayMs: isNumber, failShare: isNumber, rate: isNumber }))
+  }),
+  hit: shape({ id: isText, client: isText }),
+  stall: shape({ client: isText, resource: isText, causes: isCauses }),
+  drop: shape({ to: isText })
 }
 
 export const isHistoryEntry: Check = oneOf(entryChecks)

@@ -7,14 +7,19 @@ export type {
   CacheCause,
   Cause,
   DecisionEntry,
+  DropEntry,
   FaultEffect,
   FaultEntry,
+  FaultStrength,
   HistoryEntry,
   HistoryRecord,
   HistoryTier,
   HoldEntry,
+  ImageChange,
   RequestCause,
+  ServiceCause,
   SilenceCause,
+  StallEntry,
   WriteEntry
 } from './history-entry.js'
 export { encodeMessageBatches } from './message-batch.js'

@@ -15,6 +15,7 @@ import type { Exchange, WrappingFilter } from '../filters/filter.js'
 import { type RoutingDependencies, rerouteIfKindChanged } from '../filters/routing.js'
 import type { FlowControl } from '../flowcontrol/flow-control.js'
 import { TooManyRequests } from '../flowcontrol/too-many-requests.js'
+import { isStall, recordStall } from '../history/stalled-requests.js'
 import { readNameFromBody } from '../request/name-from-body.js'
 import { isReadVerb } from '../request/request-info.js'
 import type { CommitHooks } from '../request/resource-request-and-response.js'
@@ -192,6 +193,7 @@ function* injectFault(
     case 'lose':
       if (effect.by === 'timeout') return errorResponse(matched, rule, timeoutError())
       if (exchange.origin.by === 'http') exchange.origin.stream.reset()
+      recordStallBy(matched, rule.id)
       return undefined
     case 'wait':
       if (!(yield* holdRequest(matched, rule.id, effect.delayMs))) return errorResponse(matched, rule, timeoutError())
@@ -211,16 +213,14 @@ function* injectFault(
  * Holds the request until the delay or the rule ends, and returns false if the request times out first. It releases the
  * flow control seat, so that other clients are not blocked.
  */
-function* holdRequest(
-  { deps, faults, exchange }: MatchedRequest,
-  id: string,
-  delayMs = Number.POSITIVE_INFINITY
-): Flow<boolean> {
+function* holdRequest(matched: MatchedRequest, id: string, delayMs = Number.POSITIVE_INFINITY): Flow<boolean> {
+  const { deps, faults, exchange } = matched
   const remainingMs =
     exchange.call === undefined ? exchange.incoming.timeoutMs : exchange.call.deadlineMs - deps.ctx.nowMs
   deps.flowControl.release(exchange.seat)
   const hold = yield* open(faults.counter, counterTimeoutMs, 'hold', { id })
   if (!hold.ok) return true
+  if (isStall(delayMs, remainingMs)) recordStallBy(matched, id)
   const { historyRecord } = exchange.incoming
   // A finite delay ends by itself, so it does not count as a hold.
   if (historyRecord !== undefined) historyRecord.isHeld = delayMs === Number.POSITIVE_INFINITY
@@ -231,6 +231,11 @@ function* holdRequest(
     if (historyRecord !== undefined) historyRecord.isHeld = false
     hold.value.close()
   }
+}
+
+function recordStallBy({ deps, exchange }: MatchedRequest, id: string): void {
+  const { incoming, attributes } = exchange
+  recordStall(deps.ctx, { client: incoming.from, resource: attributes.resource, causes: [{ type: 'fault', id }] })
 }
 
 /**

@@ -64,6 +64,8 @@ export interface RemoteRequest {
   /** Skips verification of the server's certificate. */
   readonly skipTlsVerify?: boolean
   readonly client?: TlsTrust['client']
+  /** Called with the name of the pod that a Service has been resolved to. */
+  readonly onPod?: (name: string) => void
 }
 
 export type RemoteCallResult =
@@ -137,6 +139,7 @@ function* send(
     if (error instanceof StatusError) return error.message
     throw error
   }
+  if (destination.pod !== undefined) request.onPod?.(destination.pod)
   if (!isSameServer(url, configuredUrl)) destination = { ...destination, address: url.host, port: url.port }
   const trust = {
     serverName: config.service === undefined ? url.host : configuredUrl.host,

@@ -8,7 +8,18 @@ import { keyOf } from '../resources/catalogue.js'
 import { entriesOf } from '../storage/cache-lookup.js'
 import type { CacheReader } from '../storage/storage-dependencies.js'
 
-export type EndpointDestination = Destination
+export interface EndpointDestination extends Destination {
+  /** The name of the pod that has this address, if the endpoint refers to one. */
+  readonly pod?: string | undefined
+}
+
+function destinationOf(
+  address: string,
+  port: number,
+  targetRef: { readonly kind?: string; readonly name?: string } | undefined
+): EndpointDestination {
+  return { ...endpointAt(address, port, targetRef), ...(targetRef?.kind === 'Pod' && { pod: targetRef.name }) }
+}
 
 interface ServicePortRef {
   readonly namespace: string
@@ -67,7 +78,7 @@ export function listServiceEndpoints(
     return (endpoints.subsets ?? []).flatMap(({ addresses = [], ports = [] }) =>
       ports
         .filter(matchesPortName)
-        .flatMap(candidate => addresses.map(({ ip, targetRef }) => endpointAt(ip, candidate.port, targetRef)))
+        .flatMap(candidate => addresses.map(({ ip, targetRef }) => destinationOf(ip, candidate.port, targetRef)))
     )
   const slices = slicesOf(reader, namespace, name)
   if (slices.length === 0) return undefined
@@ -78,7 +89,9 @@ export function listServiceEndpoints(
       .flatMap(candidate =>
         candidate.port === undefined
           ? []
-          : ready.map(({ addresses, targetRef }) => endpointAt(addresses[0] ?? '', candidate.port as number, targetRef))
+          : ready.map(({ addresses, targetRef }) =>
+              destinationOf(addresses[0] ?? '', candidate.port as number, targetRef)
+            )
       )
   })
 }

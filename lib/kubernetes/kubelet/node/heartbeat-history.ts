@@ -1,13 +1,7 @@
 // Records that a kubelet cannot renew its Lease, so that a missed heartbeat leads to whatever stopped it.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import {
-  type ApiClient,
-  type ApiResult,
-  attributeToFailure,
-  type ClientContext,
-  isNotFound
-} from '../../client/index.js'
+import { type ApiResult, type ClientContext, describeFailure, isNotFound } from '../../client/index.js'
 import { historyNameOf } from '../../object/index.js'
 import { leaseNamespace } from './build-node-status-and-lease.js'
 
@@ -18,14 +12,12 @@ const recordsMax = 4
 
 export class HeartbeatHistory {
   readonly #ctx: ClientContext
-  readonly #client: ApiClient
   readonly #lease: string
   #recordCount = 0
   #recordedMs = Number.NEGATIVE_INFINITY
 
-  constructor(ctx: ClientContext, client: ApiClient, node: string) {
+  constructor(ctx: ClientContext, node: string) {
     this.#ctx = ctx
-    this.#client = client
     this.#lease = historyNameOf({
       apiVersion: 'coordination.k8s.io/v1',
       kind: 'Lease',
@@ -35,21 +27,16 @@ export class HeartbeatHistory {
 
   /** Sends a request on which the heartbeat depends. `action` describes its failure. */
   *send<V>(action: string, request: Flow<ApiResult<V>>): Flow<ApiResult<V>> {
-    const server = this.#client.apiserver
-    const startedMs = this.#ctx.clusterMs
     const result = yield* request
-    const nowMs = this.#ctx.clusterMs
+    const nowMs = this.#ctx.nowMs
     if (result.ok || isNotFound(result) || result.error.reason === 'AlreadyExists') {
       this.#recordCount = 0
       this.#recordedMs = Number.NEGATIVE_INFINITY
     } else if (this.#recordCount < recordsMax && nowMs - this.#recordedMs >= repeatMs) {
       this.#recordCount++
       this.#recordedMs = nowMs
-      this.#ctx.recordDecision(
-        this.#lease,
-        action,
-        attributeToFailure(result.error, [server, this.#client.apiserver], nowMs - startedMs)
-      )
+      const { error } = result
+      this.#ctx.recordDecision(this.#lease, action, { reason: describeFailure(error), causes: error.causes ?? [] })
     }
     return result
   }

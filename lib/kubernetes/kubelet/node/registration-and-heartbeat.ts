@@ -104,7 +104,7 @@ export class NodeAgent {
     this.#client = client
     this.#recorder = recorder
     this.#options = options
-    this.#heartbeats = new HeartbeatHistory(ctx, client, options.facts.name)
+    this.#heartbeats = new HeartbeatHistory(ctx, options.facts.name)
     this.#bootId = options.facts.ids.boot
   }
 

@@ -16,6 +16,7 @@ import {
   stops
 } from './fault-spans.js'
 import { type Change, type Decision, type History, isWrite, type Recorded } from './history.js'
+import { isImportant } from './importance.js'
 import { describeActor, describeObject } from './names.js'
 
 export interface Found {
@@ -81,6 +82,10 @@ export class CauseFinder {
     switch (cause.type) {
       case 'state':
         return this.#lastChange(cause.revision, cause.aspects)
+      case 'object':
+        return this.#lastImportantChange(cause.object, effect)
+      case 'service':
+        return []
       case 'deletion':
         return this.#deletion(cause.object, cause.uid, effect)
       case 'fault':
@@ -117,6 +122,13 @@ export class CauseFinder {
       missing = previous
     }
     return `The record does not have the write at revision ${missing}.`
+  }
+
+  #lastImportantChange(object: string, effect: Recorded): Lookup {
+    const isEarlier = (change: Change): boolean =>
+      isWrite(change) && change.position < effect.position && isImportant(this.#history, change)
+    const record = this.#history.changesOf(object).findLast(isEarlier)
+    return record === undefined ? [] : [{ record }]
   }
 
   #deletion(object: string, uid: string | undefined, effect: Recorded): Lookup {

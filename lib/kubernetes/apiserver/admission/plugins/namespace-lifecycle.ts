@@ -5,8 +5,10 @@
 // the meantime.
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
+import { lastChangeOf } from '../../../client/index.js'
 import { namespaceKind } from '../../../kinds/index.js'
 import { errors, type StatusError } from '../../../object/index.js'
+import { causedBy } from '../../history/rejection-causes.js'
 import { cachedEntry } from '../../storage/cache-lookup.js'
 import type { CacheReader } from '../../storage/storage-dependencies.js'
 import type { CacheEntry } from '../../storage/watch-cache/entry.js'
@@ -67,7 +69,8 @@ const none: readonly never[] = []
 
 function rejectIfTerminating(admission: Admission, entry: CacheEntry): void {
   // The phase is set together with the deletion timestamp, and can be read without decoding the object.
-  if (entry.field('status.phase') === 'Terminating') throw terminatingError(admission)
+  if (entry.field('status.phase') === 'Terminating')
+    throw causedBy(terminatingError(admission), lastChangeOf(entry.object(), 'terminating'))
 }
 
 function terminatingError(admission: Admission): StatusError {

@@ -6,6 +6,7 @@
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { getOwn, setOwn } from '../../../../runtime/std/index.js'
+import { lastChangeOfNamed } from '../../../client/index.js'
 import { deviceClassKind, podKind, type ResourceQuota, resourceQuotaKind } from '../../../kinds/index.js'
 import { names } from '../../../names/index.js'
 import {
@@ -23,6 +24,7 @@ import {
   type Usage,
   usageAt
 } from '../../../usage/index.js'
+import { causedBy } from '../../history/rejection-causes.js'
 import { cachedEntry, entriesOf } from '../../storage/cache-lookup.js'
 import type { CacheEntry } from '../../storage/watch-cache/entry.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/reflector.js'
@@ -173,7 +175,7 @@ function check(quota: ResourceQuota, delta: Usage, admission: Admission): void {
   const { call, object } = admission
   const { hard = {}, used = {} } = quota.status ?? {}
   const name = quota.metadata.name ?? ''
-  const forbid = (reason: string): Error => admissionForbidden(admission, reason)
+  const forbid = (reason: string): Error => causedBy(admissionForbidden(admission, reason), lastChangeOfNamed(quota))
   if (isNewPod(admission) && matchesQuotaScopes(quota, call.resource.kind, object as ApiObject)) {
     const missing = describeMissingResources(
       object as Parameters<typeof describeMissingResources>[0],

@@ -4,12 +4,14 @@
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import type { AdmissionVariables } from '../../../cel/index.js'
+import { lastChangeOf } from '../../../client/index.js'
 import {
   type MutatingAdmissionPolicyBinding,
   mutatingAdmissionPolicyBindingKind,
   mutatingAdmissionPolicyKind
 } from '../../../kinds/index.js'
 import type { ApiObject } from '../../../object/index.js'
+import { causedBy } from '../../history/rejection-causes.js'
 import { memoizePerEntry } from '../../storage/cache-lookup.js'
 import { type AdmissionAttributes, attributesOf, isExempt, type ResourceIdentity } from '../attributes.js'
 import { evaluateConditions, evaluateWithAuthorizer, subjectOf } from '../cel-match-conditions.js'
@@ -131,5 +133,5 @@ function handleFailure(
     reason: 'Invalid',
     details: { ...error.status.details, causes: [{ message }] }
   })
-  throw error
+  throw binding === undefined ? error : causedBy(error, lastChangeOf(binding, 'spec'))
 }

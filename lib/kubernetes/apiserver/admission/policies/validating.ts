@@ -2,8 +2,10 @@
 // policy/validating/dispatcher.go).
 
 import type { Flow } from '../../../../runtime/actor/index.js'
+import { lastChangeOf, lastChangeOfNamed } from '../../../client/index.js'
 import type { ValidatingAdmissionPolicyBinding } from '../../../kinds/index.js'
 import type { StatusError } from '../../../object/index.js'
+import { causedBy } from '../../history/rejection-causes.js'
 import { addWarnings } from '../../request/resource-request-and-response.js'
 import { type AdmissionAttributes, attributesOf, isExempt, type ResourceIdentity } from '../attributes.js'
 import { evaluateWithAuthorizer, subjectOf } from '../cel-match-conditions.js'
@@ -144,5 +146,10 @@ function policyDeniedError(
     code: statusCodeByReason[reason] ?? 422,
     details: { ...status.details, causes: [{ message: denial }] }
   })
-  return error
+  const policy = {
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind: 'ValidatingAdmissionPolicy',
+    metadata: { name }
+  }
+  return causedBy(error, lastChangeOfNamed(policy), ...(binding === undefined ? [] : [lastChangeOf(binding, 'spec')]))
 }

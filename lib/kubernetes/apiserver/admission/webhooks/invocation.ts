@@ -2,10 +2,12 @@
 //
 // A slow, unreachable or broken webhook delays a request by at most its timeout, and then its failure policy applies.
 
-import type { Flow } from '../../../../runtime/actor/index.js'
+import type { Cause, Flow } from '../../../../runtime/actor/index.js'
 import { AdmissionEnvironment } from '../../../cel/index.js'
 import type { Kind, Webhook, WebhookConfiguration } from '../../../kinds/index.js'
 import { errors, parseJson, StatusError, writeJson } from '../../../object/index.js'
+import { causedBy } from '../../history/rejection-causes.js'
+import { isStall, recordStall } from '../../history/stalled-requests.js'
 import { callWebhook, hostOf } from '../../remote/https-client.js'
 import { responseErrorMessage } from '../../remote/redirects-and-retries.js'
 import { convertObject } from '../../request/conversion.js'
@@ -25,6 +27,7 @@ import {
 import { matchRequest } from '../matching.js'
 import type { PluginContext } from '../plugin.js'
 import { buildAdmissionReview, parseWebhookResponse, reviewVersion, type WebhookResponse } from './admission-review.js'
+import { configurationOf, recordFailedCall } from './failure-history.js'
 import { WebhookCallError } from './track-rejections.js'
 
 export interface CompiledWebhook<T extends Webhook = Webhook> {
@@ -115,22 +118,27 @@ const decoder = new TextDecoder()
 export function* invokeWebhook(
   context: PluginContext,
   attributes: AdmissionAttributes,
-  { hook: { webhook, configuration, entry }, identity }: WebhookInvocation,
+  invocation: WebhookInvocation,
   objects: VersionedObjects,
   mutates: boolean
 ): Flow<WebhookResponse | undefined> {
+  const { webhook, configuration, entry } = invocation.hook
   const { admission } = attributes
   const { name = '', sideEffects } = webhook
   if (admission.dryRun && sideEffects !== 'None' && sideEffects !== 'NoneOnDryRun')
     throw errors.badRequest(`admission webhook ${JSON.stringify(name)} does not support dry run`)
-  const response = yield* sendReview(context, attributes, webhook, identity, objects, mutates)
+  const { response, causes } = yield* recordFailure(context, attributes, invocation.hook, onPod =>
+    sendReview(context, attributes, invocation, { objects, mutates, onPod })
+  )
   const call = { hook: { name, configuration, entry, mutates }, attributes }
   if (typeof response === 'string') {
     const detail = `failed calling webhook ${JSON.stringify(name)}: ${response}`
     const isLate = context.ctx.nowMs >= admission.call.deadlineMs
     if (isLate || webhook.failurePolicy !== 'Ignore') context.webhookRejections.recordFailure(call, detail)
-    if (isLate) throw new WebhookCallError(errors.timeout('request did not complete within requested timeout').status)
-    if (webhook.failurePolicy !== 'Ignore') throw new WebhookCallError(errors.internalError(detail).status)
+    const { status } = isLate
+      ? errors.timeout('request did not complete within requested timeout')
+      : errors.internalError(detail)
+    if (isLate || webhook.failurePolicy !== 'Ignore') throw causedBy(new WebhookCallError(status), ...causes)
     context.ctx.log('webhook ignored', { why: detail })
     return undefined
   }
@@ -140,20 +148,52 @@ export function* invokeWebhook(
   if (!response.allowed) {
     const error = webhookDeniedError(name, response)
     context.webhookRejections.recordDenial(call, error.message)
-    throw error
+    throw causedBy(error, configurationOf(entry))
   }
   context.webhookRejections.recordAdmission(call)
   return response
+}
+
+/**
+ * Sends a review, and records it if it fails or keeps the client waiting. The client may cancel the request meanwhile.
+ */
+function* recordFailure(
+  { ctx }: PluginContext,
+  { admission: { call } }: AdmissionAttributes,
+  { webhook, entry }: CompiledWebhook,
+  send: (onPod: (name: string) => void) => Flow<WebhookResponse | string>
+): Flow<{ readonly response: WebhookResponse | string; readonly causes: readonly Cause[] }> {
+  const startMs = ctx.nowMs
+  let pod: string | undefined
+  let response: WebhookResponse | string | undefined
+  let causes: readonly Cause[] = []
+  try {
+    response = yield* send(name => {
+      pod = name
+    })
+  } finally {
+    const forMs = ctx.nowMs - startMs
+    const hasStalled = isStall(forMs, call.deadlineMs - startMs)
+    const hasFailed = typeof response === 'string' || (response === undefined && hasStalled)
+    if (hasFailed) causes = recordFailedCall(ctx, { webhook, entry, pod, forMs })
+    else if (hasStalled) causes = [configurationOf(entry)]
+    if (hasStalled) recordStall(ctx, { client: call.from, resource: call.target.resource, causes })
+  }
+  return { response, causes }
+}
+
+interface Review {
+  readonly objects: VersionedObjects
+  readonly mutates: boolean
+  readonly onPod: (name: string) => void
 }
 
 /** Returns the webhook's response, or an error message if the call failed. */
 function* sendReview(
   context: PluginContext,
   attributes: AdmissionAttributes,
-  webhook: Webhook,
-  identity: ResourceIdentity,
-  { object, old }: VersionedObjects,
-  mutates: boolean
+  { hook: { webhook }, identity }: WebhookInvocation,
+  { objects: { object, old }, mutates, onPod }: Review
 ): Flow<WebhookResponse | string> {
   const { ctx } = context
   const version = reviewVersion(webhook.admissionReviewVersions)
@@ -172,7 +212,8 @@ function* sendReview(
       'user-agent': 'kube-apiserver-admission'
     },
     body: encoder.encode(writeJson(buildAdmissionReview(version, uid, attributes, identity, object, old))),
-    timeoutMs
+    timeoutMs,
+    onPod
   })
   context.metrics.recordWebhookTime(attributes.admission.call.target, startMs, ctx.nowMs)
   context.metrics.recordClientRequest(
