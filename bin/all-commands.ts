@@ -185,9 +185,11 @@ program
   .description('explain an object’s last important change, and what it is waiting for')
   .argument(
     '<object...>',
-    'KIND/NAME, such as pod/web-0; or store, scheduler or controller-manager for the last change of leader'
+    'KIND/NAME, such as pod/web-0; or a target of chaos, such as worker-1, store or worker-2/kube-proxy'
   )
   .option('-n, --namespace <name>', 'the object’s namespace; default: default')
+  .option('--at <time>', 'explain an earlier moment: 12:00:05 in UTC, a timestamp, or 5m for five minutes ago')
+  .option('--all', 'list all important changes instead of explaining the last one')
   .option('--trace <file>', 'answer from a saved trace instead of the running cluster', parseFilePath)
   .addOption(dataDirOption())
   .addOption(outputOption())

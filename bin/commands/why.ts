@@ -5,30 +5,31 @@ import { createReadStream } from 'node:fs'
 import { open } from 'node:fs/promises'
 import type { Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
-import type { WhyAnswer } from '../../lib/hosts/threads/index.js'
 import { componentsOf } from '../../lib/observability/history/story/index.js'
-import { explain, findSubject, formatExplanation, History } from '../../lib/observability/history/why/index.js'
+import { answerQuestion, History, type Question, type WhyAnswer } from '../../lib/observability/history/why/index.js'
 import { type ActorRecord, type HistoryRecord, TraceReader, type TraceRecord } from '../../lib/runtime/trace/index.js'
 import { type CommandOptions, callCluster, printResult } from './control-client.js'
 
 export interface WhyOptions extends CommandOptions {
   readonly namespace?: string
   readonly trace?: string
+  readonly at?: string
+  readonly all?: boolean
 }
 
 const gzipMagic = 0x1f8b
 
 export async function why(words: readonly string[], options: WhyOptions): Promise<void> {
-  const target = words.join(' ')
-  const { namespace, trace } = options
+  const { namespace, at, all, trace } = options
+  const question = { target: words.join(' '), namespace, at, all }
   const answer =
     trace === undefined
-      ? await callCluster<WhyAnswer>(options, 'why', { target, namespace })
-      : await answerFromTrace(trace, target, namespace)
+      ? await callCluster<WhyAnswer>(options, 'why', question)
+      : await answerFromTrace(trace, question)
   printResult(options, answer, answer.text)
 }
 
-async function answerFromTrace(file: string, target: string, namespace: string | undefined): Promise<WhyAnswer> {
+async function answerFromTrace(file: string, question: Question): Promise<WhyAnswer> {
   const { entries, actors } = await readTrace(file).catch((error: NodeJS.ErrnoException) => {
     const isMissing = error.code === 'ENOENT' || error.code === 'EISDIR'
     throw new Error(
@@ -39,14 +40,12 @@ async function answerFromTrace(file: string, target: string, namespace: string |
     throw new Error(
       `${file} has no recorded causes: it is not the trace of a cluster, or a release before 0.7.0 wrote it`
     )
-  const history = new History(entries)
-  const subject = findSubject(history, target, namespace)
-  if (!subject.ok) throw new Error(subject.error)
-  const explanation = explain(history, subject.object, {
+  const result = answerQuestion(new History(entries), question, {
     components: componentsOf(actors),
     nowMs: entries.at(-1)?.clusterMs ?? 0
   })
-  return { ...explanation, text: formatExplanation(explanation) }
+  if (!result.ok) throw new Error(result.error)
+  return result.answer
 }
 
 async function readTrace(file: string): Promise<{ entries: HistoryRecord[]; actors: Iterable<ActorRecord> }> {

@@ -1,9 +1,10 @@
 // Records in the cluster's history when each fault begins and ends, and what it affects in between. A fault is recorded
 // before it has any effect.
 
-import type { FaultEffect, FaultEntry } from '../runtime/trace/index.js'
+import type { LinkCondition } from '../runtime/actor/index.js'
+import type { FaultEffect, FaultEntry, FaultStrength } from '../runtime/trace/index.js'
 import { faultKindOf } from './catalogue.js'
-import { emptyConditions } from './combined-fault-effects.js'
+import { emptyConditions, type FaultConditions } from './combined-fault-effects.js'
 import type { AffectedTargets } from './fault-kind-definition.js'
 import type { ActiveFault } from './fault-set.js'
 import { faultRecordOf } from './fault-status-record.js'
@@ -12,6 +13,14 @@ import type { HostAction } from './injector-backend-interface.js'
 /** A fault on more links than this is recorded by its first side, as if that were cut off from all machines. */
 const linksMax = 200
 const targetsMax = 1_000
+const podsMax = 50
+
+export interface FaultStart {
+  readonly actions: readonly HostAction[]
+  readonly staysActive: boolean
+  /** The addresses of the actors that the fault kills without keeping them down. */
+  readonly killed: readonly string[]
+}
 
 export class FaultHistory {
   readonly #record: (entry: FaultEntry) => void
@@ -21,19 +30,23 @@ export class FaultHistory {
     this.#record = record
   }
 
-  /** `killed` has the addresses of the actors that the fault kills without keeping them down. */
-  begin(active: ActiveFault, actions: readonly HostAction[], killed: readonly string[]): void {
+  begin(active: ActiveFault, { actions, killed, staysActive }: FaultStart): void {
     const { id, fault, hit } = active
     const targets = [...new Set([...targetsOf(hit), ...killed, ...killedPodsOf(actions)])].slice(0, targetsMax)
     const text = faultRecordOf(active).sentence
+    const conditions = conditionsOf(active)
     const entry: FaultEntry = {
       type: 'fault',
       phase: 'began',
       id,
       action: fault.action,
       text,
-      effect: effectOf(active, actions),
-      targets
+      effect: effectOf(conditions, actions),
+      targets,
+      selectors: fault.targets,
+      pods: podsOf(hit),
+      isInstant: staysActive ? undefined : true,
+      strength: strengthOf(conditions)
     }
     this.#recorded.set(active, { entry, hit })
     this.#record(entry)
@@ -44,13 +57,14 @@ export class FaultHistory {
     for (const [active, { entry, hit }] of this.#recorded) {
       if (!isActive(active)) {
         this.#recorded.delete(active)
-        this.#record({ ...entry, phase: 'ended', targets: [] })
+        this.#record({ ...entry, phase: 'ended', targets: [], selectors: undefined, pods: undefined })
       } else if (active.hit !== hit) {
         this.#recorded.set(active, { entry, hit: active.hit })
         this.#record({
           ...entry,
           phase: 'changed',
-          effect: effectOf(active, []),
+          effect: effectOf(conditionsOf(active), []),
+          pods: podsOf(active.hit),
           targets: targetsOf(active.hit).slice(0, targetsMax)
         })
       }
@@ -68,13 +82,39 @@ function targetsOf({ parts, machines, held, ways, sides }: AffectedTargets): str
   return [...new Set([...names, ...uncovered.map(({ address }) => address)])]
 }
 
-function effectOf(active: ActiveFault, actions: readonly HostAction[]): FaultEffect {
+const podsOf = ({ pods }: AffectedTargets): string[] | undefined =>
+  pods.length === 0 ? undefined : pods.slice(0, podsMax).map(({ namespace, name }) => `Pod/${namespace}/${name}`)
+
+function conditionsOf(active: ActiveFault): FaultConditions {
   const conditions = emptyConditions()
   faultKindOf(active.fault).addConditions?.(conditions, active)
+  return conditions
+}
+
+const linksOf = ({ links, traffic }: FaultConditions): LinkCondition[] => [
+  ...Object.values(links),
+  ...traffic.map(({ condition }) => condition)
+]
+
+/** One fault gives all of its targets the same condition. */
+function strengthOf(conditions: FaultConditions): FaultStrength | undefined {
+  const [link] = linksOf(conditions)
+  const [disk] = Object.values(conditions.disks)
+  const [clock] = Object.values(conditions.clocks)
+  if (link !== undefined)
+    return { delayMs: (link.delayMs ?? 0) + (link.jitterMs ?? 0), failShare: link.loss ?? 0, rate: 1 }
+  if (disk !== undefined)
+    return { delayMs: disk.delayMs ?? 0, failShare: disk.isFull === true ? 1 : (disk.failShare ?? 0), rate: 1 }
+  return clock && { delayMs: Object.values(clock.jumps ?? {})[0] ?? 0, failShare: 0, rate: clock.rate ?? 1 }
+}
+
+function effectOf(conditions: FaultConditions, actions: readonly HostAction[]): FaultEffect {
   const parts = Object.values(conditions.parts)
-  const links = Object.values(conditions.links)
+  const links = linksOf(conditions)
+  const podEffects = conditions.pods.map(({ effect }) => effect)
   if (parts.some(({ isDown }) => isDown) || actions.some(({ act }) => act === 'kill' || act === 'stop')) return 'down'
-  if (parts.some(({ isPaused }) => isPaused)) return 'paused'
+  if (podEffects.includes('crash') || killedPodsOf(actions).length > 0) return 'down'
+  if (podEffects.includes('pause') || parts.some(({ isPaused }) => isPaused)) return 'paused'
   if (links.length > 0) return links.some(({ cut }) => cut) ? 'cut' : 'degraded'
   if (Object.keys(conditions.clocks).length > 0) return 'clock'
   if (Object.keys(conditions.disks).length > 0) return 'disk'

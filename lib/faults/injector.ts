@@ -10,7 +10,7 @@ import { type Fault, faultKindOf, findFaultKind } from './catalogue.js'
 import type { FaultConditions } from './combined-fault-effects.js'
 import { actorsIn, isTransient } from './down-and-paused-actors.js'
 import { FaultError } from './fault.js'
-import { FaultHistory } from './fault-history.js'
+import { FaultHistory, type FaultStart } from './fault-history.js'
 import { type AffectedTargets, noTargets, type ResolvedFault } from './fault-kind-definition.js'
 import { warningLine, warningsOf } from './fault-limitation-warnings.js'
 import { type ActiveFault, FaultSet } from './fault-set.js'
@@ -54,12 +54,7 @@ export interface FaultEvent {
 }
 
 /** The plan for a fault that has passed validation. */
-interface FaultPlan extends Pick<ActiveFault, 'hit' | 'holdsComponents' | 'warnings'> {
-  readonly actions: readonly HostAction[]
-  readonly staysActive: boolean
-  /** The addresses of the actors that the fault kills without keeping them down. */
-  readonly killed: readonly string[]
-}
+interface FaultPlan extends Pick<ActiveFault, 'hit' | 'holdsComponents' | 'warnings'>, FaultStart {}
 
 export const activeFaultsMax = 1_000
 const endedMax = 100
@@ -211,10 +206,8 @@ export class Injector {
     if (rejection !== undefined) throw new FaultError(rejection, ['targets', 0])
   }
 
-  *#start(
-    active: ActiveFault,
-    { actions, staysActive, killed }: Pick<FaultPlan, 'actions' | 'staysActive' | 'killed'>
-  ): FaultSteps<Injected> {
+  *#start(active: ActiveFault, start: FaultStart): FaultSteps<Injected> {
+    const { actions, staysActive } = start
     const { id, fault, hit } = active
     const kind = faultKindOf(fault)
     if (staysActive) this.#faults.add(active)
@@ -223,7 +216,7 @@ export class Injector {
     let reports: readonly ActionReport[]
     try {
       yield* awaitAll(actions.map(hostAction => this.#host.prepare(hostAction)))
-      this.#history.begin(active, actions, killed)
+      this.#history.begin(active, start)
       if (staysActive) yield* this.#applyConditions()
       reports = isHealed()
         ? [{ description: `${id} was ended before it began`, files: [] }]

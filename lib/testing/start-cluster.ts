@@ -212,8 +212,11 @@ export class RunningCluster {
   }
 
   /** Explains an object's last important change and what it is waiting for, like `kabuki why`: `why('pod/web-0')`. */
-  why(target: string, { namespace }: { readonly namespace?: string } = {}): Promise<WhyAnswer> {
-    return this.#call('why', { target, namespace }) as Promise<WhyAnswer>
+  why(
+    target: string,
+    { namespace, at, all }: { readonly namespace?: string; readonly at?: string; readonly all?: boolean } = {}
+  ): Promise<WhyAnswer> {
+    return this.#call('why', { target, namespace, at, all }) as Promise<WhyAnswer>
   }
 
   /** Has one method for each fault: `chaos.kill('store:leader', { forMs: 5_000 })`. */

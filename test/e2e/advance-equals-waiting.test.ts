@@ -19,6 +19,7 @@ import {
   type TimedResult
 } from './advance-equals-waiting/run.js'
 import { sealed } from './advance-equals-waiting/sealed.js'
+import { createPool } from './pool.js'
 
 const { ONLY = '', SEALED, CACHE, CLUSTERS = '12', JUDGED = 'advance', VERBOSE } = process.env
 const skip = skipUnlessLong
@@ -28,22 +29,6 @@ const startAttemptsMax = 2
 const timeoutMs = 3_500_000
 
 t.setTimeout(timeoutMs)
-
-/** Returns a function that runs work in one of `count` numbered slots, in the order of the calls. */
-function createPool(count: number) {
-  const free = Array.from({ length: count }, (_, slot) => slot)
-  const waiting: ((slot: number) => void)[] = []
-  return async <R>(work: (slot: number) => Promise<R>): Promise<R> => {
-    const slot = free.shift() ?? (await new Promise<number>(resolve => waiting.push(resolve)))
-    try {
-      return await work(slot)
-    } finally {
-      const next = waiting.shift()
-      if (next === undefined) free.push(slot)
-      else next(slot)
-    }
-  }
-}
 
 const withCluster = createPool(Math.min(Number(CLUSTERS), clusterCountMax))
 const withStart = createPool(startCountMax)

@@ -1,5 +1,6 @@
 // A whole cluster in this process, and the handlers of its control socket.
 
+export type { WhyAnswer } from '../../observability/history/why/index.js'
 export { restoreBackup } from './backup/restore.js'
 export { saveBackup } from './backup/save.js'
 export {
@@ -32,7 +33,6 @@ export type { HistoryOptions, RequestFilter } from './control/request-history.js
 export type { ResetOptions } from './control/reset-to-baseline.js'
 export type { MembersParams, ReplacementProgress, ReplaceParams } from './control/store-members.js'
 export type { SettleParams, SettleReply } from './control/wait-until-idle.js'
-export type { WhyAnswer } from './control/why.js'
 export type { FirstWrite } from './control/write-recovery-time.js'
 export {
   type ClusterFacts,

@@ -1,7 +1,7 @@
 // Publishes why a component holds back its work on an object, for `kabuki why`. Only changes are recorded, so a
 // component can state its reason in every reconcile.
 
-import type { Cause } from '../../runtime/actor/index.js'
+import type { Cause, HoldEntry } from '../../runtime/actor/index.js'
 import { type ApiObject, historyNameOf } from '../object/index.js'
 import type { ClientContext } from './api-client.js'
 
@@ -26,14 +26,19 @@ const waitsForMax = 3
 export class Holds {
   readonly #ctx: ClientContext
   readonly #holder: string
-  /** For each held object, a summary of what was published. */
-  readonly #published = new Map<string, string>()
+  /** For each held object, what was published, and a summary to compare it by. */
+  readonly #published = new Map<string, { readonly summary: string; readonly entry: HoldEntry }>()
 
   /** The holds of an earlier instance with the same `holder` end. Replicas of a component must use the same name. */
   constructor(ctx: ClientContext, holder: string) {
     this.#ctx = ctx
     this.#holder = holder
     this.#recordEnd('')
+    // A hold can last longer than its entry stays in the record.
+    ctx.onInspect((report, object) => {
+      const published = this.#published.get(object ?? '')
+      if (published !== undefined) report.hold = published.entry
+    })
   }
 
   /** Replaces the hold on an object. Pass undefined when the work goes on, or when the object is gone. */
@@ -44,9 +49,8 @@ export class Holds {
     const text = hold.text.slice(0, textLengthMax)
     const waitsFor = hold.waitsFor?.slice(0, waitsForMax).map(historyNameOf)
     const summary = `${object.metadata.uid} ${text} ${waitsFor}`
-    if (this.#published.get(name) === summary) return
-    this.#published.set(name, summary)
-    this.#ctx.record({
+    if (this.#published.get(name)?.summary === summary) return
+    const entry: HoldEntry = {
       type: 'hold',
       holder: this.#holder,
       object: name,
@@ -54,7 +58,9 @@ export class Holds {
       author: hold.author,
       causes: hold.causes,
       waitsFor
-    })
+    }
+    this.#published.set(name, { summary, entry })
+    this.#ctx.record(entry)
     if (this.#published.size > holdsMax) this.#release(this.#published.keys().next().value as string)
   }
 

@@ -228,9 +228,9 @@ export class Dispatcher implements RouterOwner {
   }
 
   /** Returns what an actor is doing, or undefined if there is no such actor. Call this only between turns. */
-  inspect(address: string): ActorInspection | undefined {
+  inspect(address: string, object?: string): ActorInspection | undefined {
     const entry = this.#actors.get(address)
-    return entry && inspectActor(entry, { monotonic: this.#host.nowMs(), cluster: this.#host.clusterMs() })
+    return entry && inspectActor(entry, { monotonic: this.#host.nowMs(), cluster: this.#host.clusterMs() }, object)
   }
 
   // Turns -------------------------------------------------------------------------------------------

@@ -1,6 +1,7 @@
 // Describes what an actor is doing. It is computed only when someone asks. Libraries that an actor uses add their own
 // state through `ctx.onInspect`.
 
+import type { HoldEntry } from '../trace/index.js'
 import type { Clock } from './actor-definition.js'
 import type { ActorEntry } from './dispatcher-state-per-actor.js'
 
@@ -46,9 +47,12 @@ export interface InspectionReport {
   readonly caches: CacheInspection[]
   /** The API servers that the next requests go to. */
   readonly apiservers: string[]
+  /** Why the actor holds back its work on the object that was asked about. */
+  hold?: HoldEntry
 }
 
-export type Inspector = (report: InspectionReport) => void
+/** `object` is the name of an object in the history, if the question is about one. */
+export type Inspector = (report: InspectionReport, object?: string) => void
 
 export interface ActorInspection extends InspectionReport {
   readonly mailbox: number
@@ -57,9 +61,13 @@ export interface ActorInspection extends InspectionReport {
 }
 
 /** Call this only between turns. */
-export function inspectActor({ cell, mailbox }: ActorEntry, nowMs: Readonly<Record<Clock, number>>): ActorInspection {
+export function inspectActor(
+  { cell, mailbox }: ActorEntry,
+  nowMs: Readonly<Record<Clock, number>>,
+  object?: string
+): ActorInspection {
   const report: InspectionReport = { queues: [], caches: [], apiservers: [] }
-  for (const inspector of cell.inspectors) inspector(report)
+  for (const inspector of cell.inspectors) inspector(report, object)
   const timers = cell.waits
     .all()
     .map(({ kind, name, to, clock, atMs }) => ({

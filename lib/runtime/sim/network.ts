@@ -27,6 +27,8 @@ export interface NetworkHooks {
   isRunning(address: string): boolean
   /** Called for a message that the network has lost. */
   readonly lost: ((envelope: Envelope) => void) | undefined
+  /** Called as well if a lossy link has dropped it. */
+  dropped(envelope: Envelope): void
   readonly onSend?: WorldObserver['onSend']
 }
 
@@ -110,6 +112,7 @@ export class SimNetwork {
     else {
       this.#trace.increment(`network: ${dropReason}`)
       this.#hooks.lost?.(envelope)
+      if (dropReason === 'lost') this.#hooks.dropped(envelope)
     }
     return true
   }

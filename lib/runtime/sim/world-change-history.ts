@@ -1,7 +1,7 @@
 // Records the nemesis' changes as faults in the history, so that the trace of a seed can explain their effects.
 
 import { machineOf } from '../actor/index.js'
-import type { FaultEffect, FaultEntry } from '../trace/index.js'
+import type { FaultEffect, FaultEntry, FaultStrength } from '../trace/index.js'
 import type { WorldChange } from './apply-and-heal-faults.js'
 import { describeWorldChange, isHarmful } from './describe-fault-or-repair.js'
 
@@ -31,6 +31,16 @@ function targetOf(change: WorldChange): string {
   return 'thread' in change ? change.thread : change.actor
 }
 
+const harmless: FaultStrength = { delayMs: 0, failShare: 0, rate: 1 }
+
+/** A slow link or disk multiplies a random delay, so its strength is not known. */
+function strengthOf(change: WorldChange): FaultStrength | undefined {
+  if (change.fault === 'skew') return harmless
+  if (change.fault === 'jump') return { ...harmless, delayMs: change.byMs }
+  if (change.fault === 'drift') return { ...harmless, rate: change.rate }
+  return 'share' in change ? { ...harmless, failShare: change.share } : undefined
+}
+
 export class WorldChangeHistory {
   readonly #record: (entry: FaultEntry) => void
   readonly #active = new Map<string, FaultEntry>()
@@ -55,7 +65,9 @@ export class WorldChangeHistory {
       action,
       text,
       effect,
-      targets: [target]
+      targets: [target],
+      isInstant: instantChanges.has(change.fault) ? true : undefined,
+      strength: strengthOf(change)
     }
     this.#active.set(key, entry)
     this.#record(entry)

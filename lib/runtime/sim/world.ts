@@ -9,6 +9,7 @@ import {
   type ClockCondition,
   type ClockSettings,
   clockSettingsOf,
+  DropHistory,
   downNotice,
   type Envelope,
   type HistoryEntry,
@@ -135,9 +136,11 @@ export class World {
     this.cluster = new SimClock(options.clusterStartMs ?? clusterStartMsDefault)
     this.observerFeed = options.observer === undefined ? undefined : new ObserverFeed(options.observer, this)
     const network = { ...networkDefaults, ...options.network }
+    const drops = new DropHistory((address, entry) => this.record(address, entry))
     const hooks = {
       isRunning: this.isRunning.bind(this),
       lost: this.observerFeed?.lost,
+      dropped: (envelope: Envelope) => drops.add(envelope, this.nowMs),
       onSend: options.observer?.onSend
     }
     this.network = new SimNetwork(

@@ -67,7 +67,7 @@ export interface ThreadControl {
   /** Reports that the child of a local actor died with a thread to which this one has no link. */
   down(address: string, reason: string): Promise<void>
   inspect(): Promise<ThreadReport>
-  inspectActor(address: string): Promise<ActorInspection | undefined>
+  inspectActor(address: string, object?: string): Promise<ActorInspection | undefined>
   setFaults(faults: NetworkFaults): Promise<void>
   setClocks(clocks: ClockSettings): Promise<void>
   setPublished(name: string, value: unknown): Promise<void>

@@ -177,8 +177,8 @@ export class Runtime implements ThreadDirectory {
   }
 
   /** Returns what an actor is doing. Returns undefined if it is not running, or if its thread is paused or stuck. */
-  async inspect(address: string): Promise<ActorInspection | undefined> {
-    return this.where.of(address)?.inspectActor(address)
+  async inspect(address: string, object?: string): Promise<ActorInspection | undefined> {
+    return this.where.of(address)?.inspectActor(address, object)
   }
 
   // Directory ---------------------------------------------------------------------------------------

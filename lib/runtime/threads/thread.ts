@@ -13,6 +13,7 @@ import {
   type ClockSettings,
   Dispatcher,
   type DispatcherHost,
+  DropHistory,
   downNotice,
   type Envelope,
   type PortFactory,
@@ -54,6 +55,7 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
   readonly dispatcher = new Dispatcher(this)
   readonly tracer: TraceWriter | undefined
   readonly record: DispatcherHost['record']
+  readonly #drops = new DropHistory((address, entry) => this.record?.(address, entry, 'routine'))
   readonly clock: ClusterClock
   readonly portMemory: SharedArrayBuffer
   readonly historyMemory: SharedArrayBuffer | undefined
@@ -301,8 +303,8 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
     return { actors: this.dispatcher.metrics(), counters: this.dispatcher.counters, heapUsedBytes, externalBytes }
   }
 
-  async inspectActor(address: string): Promise<ActorInspection | undefined> {
-    return this.dispatcher.inspect(address)
+  async inspectActor(address: string, object?: string): Promise<ActorInspection | undefined> {
+    return this.dispatcher.inspect(address, object)
   }
 
   async setFaults(faults: NetworkFaults): Promise<void> {
@@ -394,8 +396,9 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
     this.#schedule()
   }
 
-  handleDropped(envelope: Envelope): void {
+  handleDropped(envelope: Envelope, isRandom: boolean): void {
     this.tracer?.lost(envelope)
+    if (isRandom) this.#drops.add(envelope, this.nowMs())
   }
 
   unsendable(envelope: Envelope, error: unknown): void {

@@ -195,6 +195,8 @@ export interface FaultEntry {
   readonly effect: FaultEffect
   /** The affected machines and actors, and links in the form `from>to`, where `*` stands for any machine. */
   readonly targets: readonly string[]
+  /** The targets as the user wrote them, such as `zone/a`. */
+  readonly selectors?: readonly string[] | undefined
   /** The first of the affected pods that existed when the fault began. */
   readonly pods?: readonly string[] | undefined
   /** Set if the fault is over once it has struck, like a kill after which the target restarts. */

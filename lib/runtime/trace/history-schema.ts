@@ -87,6 +87,7 @@ const entryChecks: Readonly<Record<HistoryEntry['type'], Check>> = {
     text: isText,
     effect: isText,
     targets: isTexts,
+    selectors: optional(isTexts),
     pods: optional(isTexts),
     strength: optional(shape({ delayMs: isNumber, failShare: isNumber, rate: isNumber }))
   }),

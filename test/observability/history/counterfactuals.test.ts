@@ -1,21 +1,33 @@
-// The simulator confirms the causes that `kabuki why` names. `counterfactuals.ts` describes the experiment.
+// The simulator confirms the causes that `kabuki why` names. `counterfactuals/judge.ts` describes the experiment.
 
 import '../../slow.js'
 import t from 'tap'
+import { catalogue } from '../../../lib/faults/index.js'
 import { isLong } from '../../long.js'
-import { checkSeed } from './counterfactuals.js'
+import { assertVerdicts, judgePlan } from './counterfactuals/judge.js'
+import { planFaults } from './counterfactuals/plan.js'
+import { simulatedRunOf } from './counterfactuals/simulated-run.js'
 
-const answersMin = isLong ? 500 : 8
-const confirmedShareMin = 0.95
-/** The first seeds were used to develop the explanations. */
-const firstSeed = 101
+/** The seeds below 1,001 were used to develop the explanations. */
+const { FIRST_SEED = '1001', ANSWERS = isLong ? '1000' : '20' } = process.env
+
+t.setTimeout(3_000_000)
+
+t.test('the plans draw from every kind of fault', async t => {
+  const plans = Array.from({ length: 200 }, (_, seed) => planFaults(seed, 'simulator'))
+  const drawn = new Set(plans.flatMap(({ faults }) => faults.map(({ fault }) => fault.action)))
+  const kinds = Object.values<any>(catalogue).filter(({ endsFaults }) => endsFaults !== true)
+  t.strictSame(
+    kinds.map(({ name }) => name).filter(name => !drawn.has(name)),
+    []
+  )
+})
 
 t.test('a change needs the faults that its answer names, and no others', { timeout: 3_000_000 }, async t => {
   const verdicts = []
-  for (let seed = firstSeed; verdicts.length < answersMin; seed++) verdicts.push(...checkSeed(seed))
-  const refuted = verdicts.filter(({ isNecessary, isSufficient }) => !isNecessary || !isSufficient)
-  for (const { seed, change, when, faults, text } of refuted)
-    t.comment(`seed ${seed}, ${change}, ${when}: ${JSON.stringify(faults)}\n${text}`)
-  const confirmed = verdicts.length - refuted.length
-  t.ok(confirmed >= confirmedShareMin * verdicts.length, `${confirmed} of ${verdicts.length} answers are confirmed`)
+  for (let seed = Number(FIRST_SEED); verdicts.length < Number(ANSWERS); seed++) {
+    const plan = planFaults(seed, 'simulator')
+    verdicts.push(...(await judgePlan(seed, plan, simulatedRunOf(seed, plan.options))))
+  }
+  assertVerdicts(t, verdicts, 0.98)
 })

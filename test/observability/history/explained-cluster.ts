@@ -1,6 +1,6 @@
 // A simulated cluster that keeps its history, and answers as `kabuki why` does.
 
-import { explain, findSubject, formatExplanation, History } from '../../../lib/observability/history/why/index.js'
+import { answerQuestion, History } from '../../../lib/observability/history/why/index.js'
 import { Cluster } from '../../failures/simulated-cluster.js'
 
 export class ExplainedCluster extends Cluster {
@@ -24,15 +24,17 @@ export class ExplainedCluster extends Cluster {
       }))
   }
 
-  why(target: string, namespace?: string) {
-    const history = new History(this.records)
-    const subject = findSubject(history, target, namespace)
-    if (!subject.ok) throw new Error(subject.error)
-    const explanation = explain(history, subject.object, {
-      components: this.components as never,
-      nowMs: this.world.cluster.readAt(this.world.timeline.nowUs),
-      cachesOf: address => this.world.threadOf(address)?.dispatcher?.inspect(address)?.caches
-    })
-    return { ...explanation, text: formatExplanation(explanation) }
+  why(target: string, namespace?: string, options: { at?: string; all?: boolean } = {}) {
+    const result = answerQuestion(
+      new History(this.records),
+      { target, namespace, ...options },
+      {
+        components: this.components as never,
+        nowMs: this.world.cluster.readAt(this.world.timeline.nowUs),
+        cachesOf: address => this.world.threadOf(address)?.dispatcher?.inspect(address)?.caches
+      }
+    )
+    if (!result.ok) throw new Error(result.error)
+    return result.answer
   }
 }

@@ -25,7 +25,7 @@ import {
   proberArgsOf
 } from '../../../kubernetes/topology/index.js'
 import { ClusterHistory, ObjectRecorder } from '../../../observability/history/cluster/index.js'
-import { componentsInTrace, type Explanation, explain, findSubject } from '../../../observability/history/why/index.js'
+import { answerQuestion, componentsInTrace, type Explanation } from '../../../observability/history/why/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { HistoryRecord, TracedObject, TraceRecord } from '../../../runtime/trace/index.js'
 import {
@@ -213,12 +213,11 @@ export class SimulatedHost implements ExperimentHost {
   }
 
   why(target: string, namespace: string): PendingResult<Explanation> {
-    const causes = this.#history.causes.at()
-    const subject = findSubject(causes, target, namespace)
-    if (!subject.ok) return { done: true, value: undefined, error: subject.error }
     const { cluster, timeline } = this.cluster.world
     const components = componentsInTrace(this.#history.actorsAt(this.#history.untilUs))
-    return { done: true, value: explain(causes, subject.object, { components, nowMs: cluster.readAt(timeline.nowUs) }) }
+    const options = { components, nowMs: cluster.readAt(timeline.nowUs) }
+    const result = answerQuestion(this.#history.causes.at(), { target, namespace }, options)
+    return result.ok ? { done: true, value: result.answer } : { done: true, value: undefined, error: result.error }
   }
 
   waitedMs(): number {

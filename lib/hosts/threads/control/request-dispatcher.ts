@@ -3,6 +3,7 @@
 import type { TopologyQuery } from '../../../faults/index.js'
 import type { ControlRequest } from '../../../io/control/node/index.js'
 import type { KabukiApiRequest } from '../../../kubernetes/apiserver/index.js'
+import type { Question } from '../../../observability/history/why/index.js'
 import type { ClientBatch } from '../../../tools/chaos/clients/index.js'
 import type { ContainerCommand } from '../../../tools/chaos/experiment/index.js'
 import type { Probe } from '../../../tools/chaos/probe/index.js'
@@ -36,7 +37,6 @@ import { collectClusterStatus, type StatusSource } from './status.js'
 import { changeMembers, type MembersParams, type ReplaceParams, replaceMembers } from './store-members.js'
 import { readSnapshotChunk, type SnapshotChunkParams, takeSnapshot } from './store-snapshot.js'
 import type { SettleParams, SettlingCluster } from './wait-until-idle.js'
-import type { WhyParams } from './why.js'
 import type { ProbedCluster } from './write-recovery-time.js'
 
 export interface ControlledCluster extends StatusSource, ProbedCluster, SettlingCluster, ResettableCluster {
@@ -65,7 +65,7 @@ export async function handleControlRequest(
       if (cluster.isStopping) throw new Error(clusterStoppingMessage)
       return collectClusterStatus(cluster)
     case 'why':
-      return (await import('./why.js')).answerWhy(cluster, params as WhyParams)
+      return (await import('./why.js')).answerWhy(cluster, params as Question)
     case 'scrapeConfig':
       return (await import('./scrape-targets.js')).describeScraping(cluster)
     case 'inspect':

@@ -1,50 +1,44 @@
-// Answers `kabuki why` from the history in shared memory. It needs no component, so it works while all of them are
-// down.
+// Answers `kabuki why` from the history in shared memory. It works while all components are down, and asks them only
+// for what the history lacks.
 
 import type { ActorLine } from '../../../kubernetes/health/index.js'
 import {
+  answerQuestion,
   type ComponentState,
-  type Explanation,
-  explain,
-  findSubject,
-  formatExplanation,
-  History
+  History,
+  isLabelTarget,
+  type Question,
+  type WhyAnswer
 } from '../../../observability/history/why/index.js'
-import type { CacheInspection } from '../../../runtime/actor/index.js'
 import { HistoryReader } from '../../../runtime/threads/index.js'
+import { findExistingTargets } from './existing-objects.js'
+import { PresentState } from './present-state.js'
 import { collectClusterStatus, type StatusSource } from './status.js'
 
-export interface WhyParams {
-  /** `KIND/NAME`, `store`, `scheduler` or `controller-manager`. */
-  readonly target: string
-  readonly namespace?: string | undefined
-}
+/** A workload waits for a ReplicaSet, that for a pod, and that for a node. */
+const passesMax = 6
 
-export interface WhyAnswer extends Explanation {
-  /** The answer as `kabuki why` prints it. */
-  readonly text: string
-}
-
-export async function answerWhy(cluster: StatusSource, { target, namespace }: WhyParams): Promise<WhyAnswer> {
+export async function answerWhy(cluster: StatusSource, params: Question): Promise<WhyAnswer> {
   const { runtime } = cluster
+  const question = { ...params, target: String(params.target), at: params.at?.toString() }
   const { actors } = await collectClusterStatus(cluster)
-  const history = new History(
-    runtime.historyMemory === undefined ? [] : new HistoryReader(runtime.historyMemory).read()
-  )
-  const subject = findSubject(history, String(target), namespace)
-  if (!subject.ok) throw new Error(subject.error)
+  const reader = runtime.historyMemory && new HistoryReader(runtime.historyMemory)
+  const records = reader?.read() ?? []
+  const history = new History(records)
   const components = actors
     .filter(({ removed, onDemand, state }) => removed !== true && !(onDemand && state === 'down'))
     .map(componentOf)
-  const caches = new Map<string, readonly CacheInspection[] | undefined>()
-  const options = { components, nowMs: runtime.clock.nowMs(), cachesOf: (address: string) => caches.get(address) }
-  // The first pass only finds out whose caches matter, so that a thousand kubelets need not be asked.
-  explain(history, subject.object, { ...options, cachesOf: address => void caches.set(address, undefined) })
-  await Promise.all(
-    [...caches.keys()].map(async address => caches.set(address, (await runtime.inspect(address))?.caches))
-  )
-  const explanation = explain(history, subject.object, options)
-  return { ...explanation, text: formatExplanation(explanation) }
+  const present = new PresentState(cluster, components, records.length < (reader?.count ?? 0))
+  const options = { components, nowMs: runtime.clock.nowMs(), present, cachesOf: present.cachesOf }
+  let result = answerQuestion(history, question, options)
+  const matches =
+    result.ok && !isLabelTarget(question.target) ? undefined : await findExistingTargets(cluster, question)
+  if (matches !== undefined) result = answerQuestion(history, question, { ...options, matches })
+  // Each pass finds out what else matters, so that a thousand kubelets need not be asked.
+  for (let pass = 0; pass < passesMax && (await present.fetchMissing()); pass++)
+    result = answerQuestion(history, question, { ...options, matches })
+  if (!result.ok) throw new Error(result.error)
+  return result.answer
 }
 
 const componentOf = ({ address, actor, state, leader, role }: ActorLine): ComponentState => ({

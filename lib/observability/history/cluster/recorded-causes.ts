@@ -12,6 +12,7 @@ const evictionFraction = 0.25
 
 export function tierOf(entry: HistoryEntry): HistoryTier {
   if (entry.type === 'fault') return 'faults'
+  if (entry.type === 'stall' || entry.type === 'drop') return 'routine'
   if (entry.type !== 'write') return 'changes'
   const isRenewal = entry.resource === 'leases' && entry.changes.length === 0
   return isRenewal || entry.resource === 'events' ? 'routine' : 'changes'

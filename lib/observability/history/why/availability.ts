@@ -1,7 +1,7 @@
 // Finds out whether a component can do its work now: it may be down, paused, cut off, not the leader, or behind.
 
-import type { CacheLookup, ComponentState } from './components.js'
-import { disturbsLink, type Fault, type FaultSpan, stops } from './fault-spans.js'
+import type { CacheLookup, ComponentState, PresentLookup } from './components.js'
+import { affectsMachine, disturbsLink, type Fault, type FaultSpan, stops } from './fault-spans.js'
 import type { History, Write } from './history.js'
 import { actorOf, describeActor, isController, machineOf, parseObjectName } from './names.js'
 
@@ -9,6 +9,7 @@ export interface ClusterView {
   readonly history: History
   readonly components: readonly ComponentState[]
   readonly cachesOf: CacheLookup
+  readonly present?: PresentLookup | undefined
   /** The time on the cluster's clock. */
   readonly nowMs: number
 }
@@ -21,6 +22,7 @@ export interface Obstacle {
 
 /** A watch usually delivers a change within milliseconds. */
 const watchLagMsMax = 2_000
+const restartDelayMsMax = 10_000
 
 const faultsOf = (spans: readonly FaultSpan[]): Fault[] => spans.map(({ fault }) => fault)
 
@@ -43,20 +45,31 @@ function noReplica(view: ClusterView, actor: string, replicas: readonly Componen
   const [only, second] = replicas
   if (only === undefined) return { text: `This cluster runs no ${actor}.`, faults: [] }
   if (second === undefined && only.state !== 'running') return stoppedActor(view, only)
+  const separates = (span: FaultSpan, address: string): boolean =>
+    actor === 'store' && span.effect === 'cut' && replicas.some(other => disturbsLink(span, address, other.address))
   const faults = faultsOf(
-    view.history.faults.active.filter(span => replicas.some(({ address }) => stops(span, address)))
+    view.history.faults.active.filter(span =>
+      replicas.some(({ address }) => stops(span, address) || separates(span, address))
+    )
   )
   const isAnyRunning = replicas.some(({ state }) => state === 'running')
   return { text: isAnyRunning ? `No ${actor} is the leader at the moment.` : `No ${actor} is running.`, faults }
 }
 
 function stoppedActor(
-  { history }: ClusterView,
+  { history, nowMs }: ClusterView,
   { address, state }: Pick<ComponentState, 'address' | 'state'>
 ): Obstacle {
+  const stopping = history.faults.active.filter(span => stops(span, address))
+  // A store member exits when a sync fails.
+  const isFailingDisk = (span: FaultSpan): boolean =>
+    actorOf(address) === 'store' && span.fault.entry.action === 'fail-disk' && affectsMachine(span, 'disk', address)
+  const causes = stopping.length > 0 ? stopping : history.faults.active.filter(isFailingDisk)
+  // A supervisor restarts a killed actor after a delay, although the fault is over.
+  const lastKill = history.faults.all.findLast(span => stops(span, address) && nowMs - span.toMs < restartDelayMsMax)
   return {
     text: `${describeActor(address)} is ${state}.`,
-    faults: faultsOf(history.faults.active.filter(span => stops(span, address)))
+    faults: faultsOf(causes.length > 0 || lastKill === undefined ? causes : [lastKill])
   }
 }
 

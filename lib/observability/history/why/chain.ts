@@ -1,10 +1,11 @@
 // Follows recorded causes backwards from some changes, and lists what it finds in the order of cause and effect.
 
 import type { Cause } from '../../../runtime/trace/index.js'
-import type { CauseFinder, Found, Lookup } from './causes.js'
+import type { CauseFinder } from './causes.js'
 import type { Fault } from './fault-spans.js'
 import { type Change, type History, isWrite, type Recorded } from './history.js'
 import { isImportant } from './importance.js'
+import { type Found, type Lookup, recordsIn } from './lookup.js'
 import { machineOf } from './names.js'
 import { authorOf, describeChange, describeFault } from './sentences.js'
 
@@ -24,6 +25,8 @@ export interface Step {
   readonly revision?: number
   /** The ID of the fault. */
   readonly fault?: string
+  /** When the fault ended. It is absent if the fault is active, or was over as soon as it had struck. */
+  readonly endedMs?: number
   readonly reason?: string
   /** False for a write that only passed a change on, such as an update of a status. */
   readonly isImportant: boolean
@@ -59,6 +62,11 @@ export class Chain {
     this.#link(found)
   }
 
+  /** Adds a record without its causes. */
+  addAlone(record: Found['record']): void {
+    this.#links.set(record, { record, causes: [], gap: undefined, order: record.position })
+  }
+
   /** Adds what a record gives as its causes, without the record itself. */
   addCauses(causes: readonly Cause[], effect: Recorded): void {
     for (const lookup of causes.map(cause => this.#finder.find(cause, effect)))
@@ -68,20 +76,24 @@ export class Chain {
   /** `subject` is the object that the question is about. */
   steps(subject: string): Step[] {
     const links = [...this.#links.values()].sort((a, b) => a.order - b.order)
+    const indexes = new Map(links.map((link, index) => [link, index]))
     return links.map(link => {
       const { record, aspects, gap } = link
       const common = { timeMs: record.clusterMs, atUs: record.atUs }
-      const causes = [...new Set(link.causes)].map(cause => links.indexOf(cause))
-      if (isFault(record))
+      const causes = [...new Set(link.causes)].map(cause => indexes.get(cause) as number)
+      if (isFault(record)) {
+        const endedMs = this.#history.faults.endOf(record)
         return {
           type: 'fault',
           ...common,
           text: describeFault(record),
           author: record.address === 'nemesis' ? 'nemesis' : 'You',
           fault: record.entry.id,
+          ...(endedMs !== undefined && { endedMs }),
           isImportant: true,
           causes
         }
+      }
       const { type, object, why } = record.entry
       const address = isWrite(record) ? record.entry.from : record.address
       return {
@@ -125,7 +137,7 @@ export class Chain {
   #linkCauses(link: Link, change: Change): void {
     const { why } = change.entry
     const lookups: Lookup[] = (why?.causes ?? []).map(cause => this.#finder.find(cause, change))
-    const found = lookups.flatMap(lookup => (typeof lookup === 'string' ? [] : lookup))
+    const found = recordsIn(lookups)
     const followed = why?.isBatch === true ? this.#decidingCandidates(found) : found
     for (const cause of followed)
       if (this.#links.size < stepsMax || this.#links.has(cause.record)) link.causes.push(this.#link(cause))

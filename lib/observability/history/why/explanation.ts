@@ -4,10 +4,18 @@
 import { type ClusterView, findObstacle } from './availability.js'
 import { CauseFinder } from './causes.js'
 import { Chain, type Step } from './chain.js'
-import type { CacheLookup, ComponentState } from './components.js'
-import { type Change, type History, isWrite } from './history.js'
-import { changesToExplain } from './importance.js'
-import { leaderSubjects } from './subject.js'
+import {
+  activeFaultsOn,
+  allChangesOfComponent,
+  lastChangesOfComponent,
+  waitingOfComponent
+} from './component-changes.js'
+import type { CacheLookup, ComponentState, PresentLookup } from './components.js'
+import type { History } from './history.js'
+import { changesToExplain, importantChanges } from './importance.js'
+import { lastLeadershipChanges, leaderSubjects, leadershipChangesOf } from './leaders.js'
+import type { Found } from './lookup.js'
+import { describeActor, nodeNamed } from './names.js'
 import { findWaiting, type Waiting } from './waiting.js'
 
 export type { Step }
@@ -24,8 +32,10 @@ export interface Wait {
 }
 
 export interface Explanation {
-  /** The object, as `Kind.group/namespace/name`. */
+  /** The object, as `Kind.group/namespace/name`, or the name of a machine or an actor. */
   readonly object: string
+  /** What to know before reading the answer, such as which of several matches it is about. */
+  readonly note?: string
   /** The last important change and what led to it, with each cause before its effects. */
   readonly steps: readonly Step[]
   /** The IDs of the faults among the steps. */
@@ -39,36 +49,65 @@ export interface ExplainOptions {
   readonly nowMs: number
   /** Without this, a component that is behind on its watch is not noticed. */
   readonly cachesOf?: CacheLookup
+  readonly present?: PresentLookup | undefined
+  /** Lists all important changes, without their causes. */
+  readonly all?: boolean | undefined
 }
 
 export function explain(history: History, object: string, options: ExplainOptions): Explanation {
-  const view: ClusterView = { history, cachesOf: () => undefined, ...options }
+  const view = { history, cachesOf: () => undefined, ...options }
   const component = [...leaderSubjects].find(([, subject]) => subject === object)?.[0]
   // A Lease is named in full, because the question was about its component.
-  const subject = component === undefined ? object : ''
-  const changes = component === undefined ? changesToExplain(history, object) : changesOfLeader(history, object)
-  const waiting = component === undefined ? findWaiting(view, object) : waitingForLeader(view, component, object)
-  return {
-    ...explainChanges(view, changes, subject),
-    object,
-    waiting: waiting.map(item => describeWait(view, item, subject))
+  if (component !== undefined) {
+    const changes = (options.all === true ? leadershipChangesOf : lastLeadershipChanges)(history, object)
+    return explainChanges(view, { object, subject: '', changes, waiting: waitingForLeader(view, component, object) })
   }
+  const changes = (options.all === true ? importantChanges : changesToExplain)(history, object)
+  return explainChanges(view, { object, subject: object, changes, waiting: findWaiting(view, object) })
 }
 
-type ChainSource = Pick<ClusterView, 'history' | 'components'>
+/** `name` is a machine, or the address of an actor. */
+export function explainComponent(history: History, name: string, options: ExplainOptions): Explanation {
+  const view = { history, cachesOf: () => undefined, ...options }
+  const changes = (options.all === true ? allChangesOfComponent : lastChangesOfComponent)(history, name)
+  const explanation = explainChanges(view, {
+    object: name,
+    subject: '',
+    changes,
+    waiting: waitingOfComponent(view, name)
+  })
+  const nodeState = history.lastWriteOf(nodeNamed(name))?.entry.state
+  if (explanation.waiting.length > 0 || (nodeState !== undefined && nodeState.Ready !== 'True')) return explanation
+  const faults = activeFaultsOn(history, name)
+    .map(({ fault }) => fault)
+    .filter(({ entry }) => !explanation.faults.includes(entry.id))
+  const text = `${describeActor(name)} is running${faults.length > 0 ? ', and these faults are active on it:' : '.'}`
+  return { ...explanation, waiting: [describeWait(view, { object: name, text, faults }, '')] }
+}
 
-const newChain = ({ history, components }: ChainSource): Chain =>
+interface Findings {
+  readonly object: string
+  /** The object that sentences need not name. */
+  readonly subject: string
+  readonly changes: readonly Found['record'][]
+  readonly waiting: readonly Waiting[]
+}
+
+const newChain = ({ history, components }: ClusterView): Chain =>
   new Chain(history, new CauseFinder(history, components))
 
 function explainChanges(
-  source: ChainSource,
-  changes: readonly Change[],
-  subject: string
-): Pick<Explanation, 'steps' | 'faults'> {
-  const chain = newChain(source)
-  for (const record of changes) chain.add({ record })
+  view: ClusterView & ExplainOptions,
+  { object, subject, changes, waiting }: Findings
+): Explanation {
+  const chain = newChain(view)
+  for (const record of changes) {
+    if (view.all === true) chain.addAlone(record)
+    else chain.add({ record })
+  }
   const steps = chain.steps(subject)
-  return { steps, faults: steps.flatMap(({ fault }) => fault ?? []) }
+  const faults = steps.flatMap(({ fault }) => fault ?? [])
+  return { steps, faults, object, waiting: waiting.map(item => describeWait(view, item, subject)) }
 }
 
 function describeWait(view: ClusterView, { text, object, component, faults, hold }: Waiting, subject: string): Wait {
@@ -76,16 +115,6 @@ function describeWait(view: ClusterView, { text, object, component, faults, hold
   for (const record of faults) chain.add({ record })
   if (hold !== undefined) chain.addCauses(hold.causes, hold.record)
   return { text, object, ...(component !== undefined && { component }), steps: chain.steps(subject) }
-}
-
-/** Returns the last change of leader, and the last report of a leader that it has stopped, if that is more recent. */
-function changesOfLeader(history: History, object: string): Change[] {
-  const changes = history.changesOf(object)
-  const isStore = object === 'store'
-  const takeover = changes.findLast(change => isStore || (isWrite(change) && change.entry.changes.length > 0))
-  const resignation = (isStore ? history.changesOf('store resignations') : changes).findLast(change => !isWrite(change))
-  const isLater = resignation !== undefined && resignation.position > (takeover?.position ?? -1)
-  return [...(takeover === undefined ? [] : [takeover]), ...(isLater ? [resignation] : [])]
 }
 
 function waitingForLeader(view: ClusterView, component: string, object: string): Waiting[] {

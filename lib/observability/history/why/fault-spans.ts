@@ -12,6 +12,7 @@ export interface FaultSpan {
   readonly fault: Fault
   readonly effect: FaultEffect
   readonly targets: ReadonlySet<string>
+  readonly pods: readonly string[]
   readonly fromMs: number
   toMs: number
   /** For a fault of the API, the position of its first effect on each actor. */
@@ -30,7 +31,7 @@ export class FaultSpans {
   readonly #open = new Map<string, FaultSpan>()
 
   add(record: Fault): void {
-    const { id, phase, effect, targets } = record.entry
+    const { id, phase, effect, targets, pods = [] } = record.entry
     const open = this.#open.get(id)
     if (open !== undefined) open.toMs = record.clusterMs
     this.#open.delete(id)
@@ -40,6 +41,7 @@ export class FaultSpans {
       fault: continued?.fault ?? record,
       effect,
       targets: new Set(targets),
+      pods,
       fromMs: record.clusterMs,
       toMs: Number.POSITIVE_INFINITY,
       hits: continued?.hits ?? new Map()
@@ -56,6 +58,16 @@ export class FaultSpans {
   /** An ID can be used again after its fault has ended, so this returns the last fault that had it at a position. */
   find(id: string, position: number): Fault | undefined {
     return this.#spans.findLast(({ fault }) => fault.entry.id === id && fault.position < position)?.fault
+  }
+
+  /** Returns when a fault ended, unless it is still active or was over as soon as it had struck. */
+  endOf(fault: Fault): number | undefined {
+    const toMs = this.#spans.findLast(span => span.fault === fault)?.toMs
+    return fault.entry.isInstant === true || toMs === Number.POSITIVE_INFINITY ? undefined : toMs
+  }
+
+  get all(): readonly FaultSpan[] {
+    return this.#spans
   }
 
   during({ fromMs, toMs, position }: Period): FaultSpan[] {

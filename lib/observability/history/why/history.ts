@@ -1,8 +1,15 @@
 // Indexes the records of a cluster's history. Any record may be missing, because the history is bounded.
 
 import { addToMultimap } from '../../../runtime/std/index.js'
-import type { DecisionEntry, HistoryEntry, HistoryRecord, HoldEntry, WriteEntry } from '../../../runtime/trace/index.js'
-import { FaultSpans } from './fault-spans.js'
+import type {
+  DecisionEntry,
+  HistoryEntry,
+  HistoryRecord,
+  HoldEntry,
+  StallEntry,
+  WriteEntry
+} from '../../../runtime/trace/index.js'
+import { FaultSpans, type Period } from './fault-spans.js'
 
 /** A record with an entry of a known type, and its position in the history. */
 export interface Recorded<Entry extends HistoryEntry = HistoryEntry> extends Omit<HistoryRecord, 'what' | 'entry'> {
@@ -12,27 +19,41 @@ export interface Recorded<Entry extends HistoryEntry = HistoryEntry> extends Omi
 
 export type Write = Recorded<WriteEntry>
 export type Decision = Recorded<DecisionEntry>
+export type ObjectState = Readonly<Record<string, string | undefined>>
 export type Change = Write | Decision
 
 export const isWrite = (recorded: Recorded): recorded is Write => recorded.entry.type === 'write'
+
+/** One recorded drop stands for those that follow it within this time. */
+const dropIntervalMs = 1_000
 
 export class History {
   readonly faults = new FaultSpans()
   /** The time of the oldest record, on the cluster's clock. */
   readonly sinceMs: number | undefined
+  readonly #records: readonly HistoryRecord[]
   readonly #writes = new Map<number, Write>()
   readonly #decisions = new Map<string, Decision>()
   readonly #changes = new Map<string, Change[]>()
   readonly #holds = new Map<string, Recorded<HoldEntry>[]>()
+  readonly #stalls = new Map<string, Recorded<StallEntry>[]>()
+  /** The times at which messages were dropped, by `from>to`. */
+  readonly #drops = new Map<string, number[]>()
   /** For each holder, the position at which its current instance started. */
   readonly #holderStarts = new Map<string, number>()
 
   /** `records` must be in the order in which they were recorded. */
   constructor(records: readonly HistoryRecord[]) {
+    this.#records = records
     this.sinceMs = records[0]?.clusterMs
     let position = 0
     for (const { atUs, clusterMs, address, entry } of records)
       this.#add({ atUs, clusterMs, address, entry, position: position++ })
+  }
+
+  /** Returns the history as it was at a time on the cluster's clock. */
+  until(timeMs: number): History {
+    return new History(this.#records.filter(({ clusterMs }) => clusterMs <= timeMs))
   }
 
   write(revision: number): Write | undefined {
@@ -82,6 +103,16 @@ export class History {
     )
   }
 
+  stallsOf(client: string): readonly Recorded<StallEntry>[] {
+    return this.#stalls.get(client) ?? []
+  }
+
+  /** Returns whether a lossy link dropped a message between two actors, in either direction. */
+  hasDrop(a: string, b: string, { fromMs, toMs }: Period): boolean {
+    const times = [`${a}>${b}`, `${b}>${a}`].flatMap(pair => this.#drops.get(pair) ?? [])
+    return times.some(atMs => atMs >= fromMs - dropIntervalMs && atMs <= toMs)
+  }
+
   #previous({ entry }: Write): Write | undefined {
     return entry.previous < entry.revision ? this.#writes.get(entry.previous) : undefined
   }
@@ -102,6 +133,10 @@ export class History {
         return this.faults.add({ ...recorded, entry })
       case 'hit':
         return this.faults.addHit(entry.id, entry.client, recorded.position)
+      case 'stall':
+        return addToMultimap(this.#stalls, entry.client, { ...recorded, entry })
+      case 'drop':
+        return addToMultimap(this.#drops, `${recorded.address}>${entry.to}`, recorded.clusterMs)
     }
   }
 }

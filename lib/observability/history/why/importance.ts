@@ -1,6 +1,7 @@
 // Decides which changes of an object are important, and which of them a question about the object means.
 
 import { type Change, type History, isWrite, type Write } from './history.js'
+import { findLastPodLoss } from './lost-pods.js'
 import { parseObjectName } from './names.js'
 
 const alwaysImportant = new Set(
@@ -61,9 +62,25 @@ function followsRecovery(history: History, write: Write): boolean {
  * Returns the changes to explain. That is the last important one, with these additions:
  * - What happens after a deletion has begun only follows from it.
  * - A recovery is explained together with the loss that it ends.
- * - The health of a workload is explained together with the last change of its spec.
+ * - The health of a workload is explained together with the last change of its spec, and the last pod that it has lost
+ * since.
  */
 export function changesToExplain(history: History, object: string): Change[] {
+  const own = ownChangesToExplain(history, object)
+  const loss = findLastPodLoss(history, object)
+  const isOutdated = (change: Change): boolean =>
+    isWrite(change) &&
+    (changes(change, 'deleted', 'terminating') || (isSpecChange(change) && change.position > (loss?.position ?? 0)))
+  return loss === undefined || own.some(isOutdated) ? own : [...own, loss]
+}
+
+const isSpecChange = (write: Write): boolean => changes(write, 'spec', 'created') && !changes(write, 'annotations')
+
+/** Returns all important writes to an object, and the decisions about it. */
+export const importantChanges = (history: History, object: string): Change[] =>
+  history.changesOf(object).filter(change => !isWrite(change) || isImportant(history, change))
+
+function ownChangesToExplain(history: History, object: string): Change[] {
   const lineage = [...history.lineage(history.lastWriteOf(object))]
   const deletion = lineage.filter(write => changes(write, 'deleted', 'terminating'))
   if (deletion[0] !== undefined)
@@ -74,10 +91,7 @@ export function changesToExplain(history: History, object: string): Change[] {
     decision !== undefined && decision.position > (last ?? lineage.at(-1) ?? { position: -1 }).position
   const latest = isDecisionLater ? [decision] : []
   if (last === undefined) return latest.length > 0 ? latest : lineage.slice(0, 1)
-  const specChange =
-    last.entry.state?.spec === undefined
-      ? undefined
-      : lineage.find(write => changes(write, 'spec', 'created') && !changes(write, 'annotations'))
+  const specChange = last.entry.state?.spec === undefined ? undefined : lineage.find(isSpecChange)
   if (specChange !== undefined)
     return isHealthy(last) && last.entry.state?.Progressing === undefined
       ? [specChange, ...latest]

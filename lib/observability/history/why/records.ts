@@ -1,9 +1,10 @@
 // Explains records that a reader has picked, such as those behind a sentence of the timeline, and lists direct causes.
 
-import { CauseFinder, type Found } from './causes.js'
+import { CauseFinder } from './causes.js'
 import { Chain, type Step } from './chain.js'
 import type { ComponentState } from './components.js'
 import { type Change, type History, isWrite } from './history.js'
+import { type Found, recordsIn } from './lookup.js'
 
 export type ChainRecord = Found['record']
 
@@ -28,7 +29,7 @@ export function causeRevisionsOf(history: History, change: Change, depth = decis
   const finder = new CauseFinder(history, [])
   const lookups = (change.entry.why?.causes ?? []).map(cause => finder.find(cause, change))
   const revisions: number[] = []
-  for (const { record } of lookups.flatMap(lookup => (typeof lookup === 'string' ? [] : lookup))) {
+  for (const { record } of recordsIn(lookups)) {
     if (isWrite(record)) revisions.push(record.entry.revision)
     else if (record.entry.type === 'decision' && depth > 0)
       revisions.push(...causeRevisionsOf(history, record as Change, depth - 1))

@@ -1,8 +1,7 @@
 // Decides from an object's state which components have to act on it next.
 
+import type { ObjectState } from './history.js'
 import { parseObjectName } from './names.js'
-
-export type ObjectState = Readonly<Record<string, string | undefined>>
 
 /** Something that an object needs. */
 export interface Need {
@@ -20,6 +19,7 @@ const controllers = new Map([
   ['ReplicationController', 'replication-controller'],
   ['StatefulSet.apps', 'statefulset-controller'],
   ['DaemonSet.apps', 'daemonset-controller'],
+  ['Service', 'endpointslice-controller'],
   ['Job.batch', 'job-controller'],
   ['CronJob.batch', 'cronjob-controller'],
   ['HorizontalPodAutoscaler.autoscaling', 'horizontal-pod-autoscaler'],
@@ -45,7 +45,10 @@ export function needsOf(object: string, state: ObjectState, nodeState: ObjectSta
   if (state.terminating !== undefined) return deletionNeeds(groupKind, state)
   if (groupKind === 'Pod') return podNeeds(state, nodeState)
   if (groupKind === 'Node')
-    return state.Ready === 'True' ? [] : [{ component: `${name}/kubelet` }, { component: 'node-lifecycle-controller' }]
+    return [
+      { component: `${name}/kubelet` },
+      ...(state.Ready === 'True' ? [] : [{ component: 'node-lifecycle-controller' }])
+    ]
   if (groupKind === 'PersistentVolumeClaim' && state.phase === 'Pending')
     return [{ component: 'persistent-volume-binder' }]
   const component = controllers.get(groupKind)

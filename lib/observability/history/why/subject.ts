@@ -3,14 +3,8 @@
 import { names } from '../../../kubernetes/names/index.js'
 import { firstNames } from '../../../runtime/std/index.js'
 import type { History } from './history.js'
+import { leaderSubjects } from './leaders.js'
 import { type ObjectName, parseObjectName } from './names.js'
-
-/** The components whose last change of leader can be explained, and the objects that record those changes. */
-export const leaderSubjects: ReadonlyMap<string, string> = new Map([
-  ['store', 'store'],
-  ['scheduler', 'Lease.coordination.k8s.io/kube-system/kube-scheduler'],
-  ['controller-manager', 'Lease.coordination.k8s.io/kube-system/kube-controller-manager']
-])
 
 export type SubjectResult =
   | { readonly ok: true; readonly object: string }
@@ -19,17 +13,21 @@ export type SubjectResult =
 const crdKind = 'CustomResourceDefinition.apiextensions.k8s.io'
 const suggestionsMax = 3
 
+export function parseKindAndName(text: string): { readonly kind: string; readonly name: string } | undefined {
+  const [, kind, name] = /^([^/\s]+)[/\s]+([^/\s]+)$/.exec(text) ?? []
+  return kind === undefined || name === undefined ? undefined : { kind, name }
+}
+
 export function findSubject(history: History, target: string, namespace = 'default'): SubjectResult {
   const text = target.trim()
-  const leader = leaderSubjects.get(
-    text.toLowerCase().replace(/^kube-|^etcd$/, match => (match === 'etcd' ? 'store' : ''))
-  )
+  const role = text.toLowerCase().replace(/^kube-|:leader$/g, '')
+  const leader = leaderSubjects.get(role === 'etcd' || role === 'leader' ? 'store' : role)
   if (leader !== undefined) return { ok: true, object: leader }
-  const [, kind, name] = /^([^/\s]+)[/\s]+([^/\s]+)$/.exec(text) ?? []
+  const { kind, name } = parseKindAndName(text) ?? {}
   if (kind === undefined || name === undefined)
     return {
       ok: false,
-      error: `${JSON.stringify(target)} is not KIND/NAME, such as pod/web-0, nor store, scheduler or controller-manager`
+      error: `${JSON.stringify(target)} is neither KIND/NAME, such as pod/web-0, nor a machine or component: \`kabuki chaos list\` shows those`
     }
   const ofKind = objectsOfKind(history, kind.toLowerCase(), name)
   const isInScope = (object: ObjectName): boolean => object.namespace === '' || object.namespace === namespace

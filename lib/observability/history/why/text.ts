@@ -19,8 +19,9 @@ export function formatTimeOfDay(timeMs: number): string {
 
 const wrap = (text: string, width: number): string[] => wrapText(toPrintableLine(text), width).split('\n')
 
-function linesOf({ timeMs, text, gap }: Step, width: number): string[] {
-  const lines = wrap(gap === undefined ? text : `${text} (${gap})`, width - timeWidth)
+function linesOf({ timeMs, text, gap, endedMs }: Step, width: number): string[] {
+  const end = endedMs === undefined ? '' : ` This fault ended at ${formatTimeOfDay(endedMs)}.`
+  const lines = wrap(`${text}${end}${gap === undefined ? '' : ` (${gap})`}`, width - timeWidth)
   return lines.map((line, index) => (index === 0 ? formatTimeOfDay(timeMs) : '').padEnd(timeWidth) + line)
 }
 
@@ -50,7 +51,17 @@ function rankOf(step: Step, index: number, chain: readonly Step[]): number {
   return step.reason === undefined ? 0 : 1
 }
 
-export function formatExplanation(explanation: Explanation, width = 80): string {
+const describeEmptyChain = ({ object }: Explanation): string =>
+  /^[A-Z]|^store$/.test(object) ? 'The last change is older than the record.' : `The record has no stop of ${object}.`
+
+export interface FormatOptions {
+  readonly width?: number
+  /** Prints every step, even if they do not fit one screen. */
+  readonly isComplete?: boolean | undefined
+}
+
+export function formatExplanation(explanation: Explanation, { width = 80, isComplete }: FormatOptions = {}): string {
+  const heading = explanation.note === undefined ? [] : wrap(explanation.note, width)
   const indented = (step: Step): string[] => linesOf(step, width - 2).map(line => `  ${line}`)
   const waiting = shortWaitsOf(explanation).flatMap(({ text, origins }) => [
     ...wrap(text, width),
@@ -61,9 +72,9 @@ export function formatExplanation(explanation: Explanation, width = 80): string 
   const chain = shortChainOf(explanation)
   const steps = chain.map((step, index) => ({ lines: linesOf(step, width), rank: rankOf(step, index, chain) }))
   const shown = new Set(steps)
-  let lineCount = steps.reduce((sum, { lines }) => sum + lines.length, waitingLines.length)
+  let lineCount = steps.reduce((sum, { lines }) => sum + lines.length, heading.length + waitingLines.length)
   for (const step of [...steps].sort((a, b) => a.rank - b.rank).slice(0, -1)) {
-    if (lineCount <= (shown.size === steps.length ? linesMax : linesMax - 1)) break
+    if (isComplete === true || lineCount <= (shown.size === steps.length ? linesMax : linesMax - 1)) break
     shown.delete(step)
     lineCount -= step.lines.length
   }
@@ -71,7 +82,8 @@ export function formatExplanation(explanation: Explanation, width = 80): string 
   const note = omitted === 0 ? [] : [`${' '.repeat(timeWidth)}(\`-o json\` has ${formatCount(omitted, 'more step')}.)`]
   const stepLines = [...shown].flatMap(({ lines }) => lines)
   return [
-    ...(chain.length === 0 ? ['The last change is older than the record.'] : stepLines),
+    ...heading,
+    ...(chain.length === 0 ? [describeEmptyChain(explanation)] : stepLines),
     ...note,
     ...waitingLines
   ].join('\n')

@@ -1,11 +1,11 @@
 // Explains what an object is waiting for. The component that holds back has published its reason. If that component
 // cannot work, its published reason may be out of date, and its condition is the answer instead.
 
-import type { Cause } from '../../../runtime/trace/index.js'
+import type { Cause, FaultEffect, HoldEntry } from '../../../runtime/trace/index.js'
 import { type ClusterView, findObstacle } from './availability.js'
 import type { Fault } from './fault-spans.js'
-import { type Change, isWrite, type Recorded, type Write } from './history.js'
-import { actorOf, describeActor, fillIn, nodeNamed } from './names.js'
+import { type Change, isWrite, type ObjectState, type Recorded, type Write } from './history.js'
+import { actorOf, describeActor, fillIn, nodeNamed, parseObjectName } from './names.js'
 import { needsOf } from './responsibility.js'
 import { describeChange, toSentence } from './sentences.js'
 
@@ -38,10 +38,12 @@ function waitingOf(view: ClusterView, object: string, subject: string): { found:
   const found: Waiting[] = []
   const waitsFor: string[] = []
   if (last?.entry.changes.includes('deleted') === true) return { found, waitsFor }
-  const state = last?.entry.state
+  const state = stateOf(view, object)
   const node = state?.node === undefined ? undefined : nodeNamed(state.node)
-  const nodeState = node === undefined ? undefined : history.lastWriteOf(node)?.entry.state
-  const holds = history.holdsOn(object).filter(({ entry }) => findObstacle(view, entry.holder, undefined) === undefined)
+  const nodeState = node === undefined ? undefined : stateOf(view, node)
+  const holds = holdsOn(view, object, state?.node).filter(
+    ({ entry }) => findObstacle(view, entry.holder, undefined) === undefined
+  )
   const blocked = new Set<string>()
   for (const { component, text } of state === undefined ? [] : needsOf(object, state, nodeState)) {
     const obstacle = component === undefined ? undefined : findObstacle(view, component, lastRequestOf(view, last))
@@ -59,10 +61,36 @@ function waitingOf(view: ClusterView, object: string, subject: string): { found:
     waitsFor.push(...(record.entry.waitsFor ?? []))
   }
   if (state?.unschedulable !== undefined) found.push(...refusedEvictions(view, object, subject))
+  found.push(...faultsOnPod(view, object, subject))
+  if (parseObjectName(object).kind === 'Endpoints') waitsFor.push(object.replace('Endpoints', 'Service'))
   // A pod on a failed node is evicted only after that node has been tainted.
   const isOnFailedNode = nodeState !== undefined && nodeState.Ready !== 'True' && state?.terminating === undefined
   if (node !== undefined && isOnFailedNode) waitsFor.push(node)
   return { found, waitsFor }
+}
+
+const stateOf = ({ history, present }: ClusterView, object: string): ObjectState | undefined =>
+  history.lastWriteOf(object)?.entry.state ?? present?.stateOf(object)
+
+function holdsOn({ history, present, nowMs }: ClusterView, object: string, node?: string): Recorded<HoldEntry>[] {
+  const recorded = history.holdsOn(object)
+  const dropped = (present?.holdsOn(object, node) ?? []).filter(
+    ({ entry }) => !recorded.some(hold => hold.entry.holder === entry.holder)
+  )
+  return [...recorded, ...dropped.map(hold => ({ ...hold, atUs: 0, clusterMs: nowMs, position: Number.MAX_VALUE }))]
+}
+
+const podFaultTexts: Partial<Record<FaultEffect, string>> = {
+  paused: 'A container of {} is paused.',
+  cut: 'A link of {} is cut.'
+}
+
+/** Returns the faults that keep a pod from working, although its status may not show it. */
+function faultsOnPod({ history }: ClusterView, object: string, subject: string): Waiting[] {
+  return history.faults.active.flatMap(({ pods, effect, fault }) => {
+    const text = pods.includes(object) ? podFaultTexts[effect] : undefined
+    return text === undefined ? [] : [{ object, text: fillIn(text, object, subject), faults: [fault] }]
+  })
 }
 
 /** Returns what the API server has refused since a node was cordoned, for the pods that are still on it. */

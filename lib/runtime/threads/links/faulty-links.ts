@@ -22,7 +22,8 @@ export interface FaultyLinkTransport {
   /** Sends an envelope without applying faults. Returns false if it was rejected. */
   send(envelope: Envelope): boolean
   onRejected(envelope: Envelope): void
-  onLost(envelope: Envelope): void
+  /** `isRandom` is true for a lossy link, and false for a cut one. */
+  onLost(envelope: Envelope, isRandom: boolean): void
   isRunning(address: string): Promise<boolean>
   /** Called when no link has a fault any more and no envelope is delayed or held. */
   onHealed(): void
@@ -83,7 +84,7 @@ export class FaultyLinks {
     if (isSupervision(envelope)) return link.cut === true ? this.#hold(envelope) : this.#sendSupervision(envelope)
     const [first, second] = randomDeliveries(link, this.#random)
     if (first === undefined) {
-      this.#transport.onLost(envelope)
+      this.#transport.onLost(envelope, link.cut !== true)
       return true
     }
     // A rejection guarantees that the request had no effect. So only an accepted envelope is duplicated, and a
@@ -100,7 +101,7 @@ export class FaultyLinks {
    */
   readonly admits = (envelope: Envelope): boolean => {
     const isCutOff = this.#links.get(linkKeyOf(envelope))?.cut === true && !isSupervision(envelope)
-    if (isCutOff) this.#transport.onLost(envelope)
+    if (isCutOff) this.#transport.onLost(envelope, false)
     return !isCutOff
   }
 
@@ -145,7 +146,7 @@ export class FaultyLinks {
 
   #hold(envelope: Envelope): boolean {
     const expires = envelope.kind === 'down' || envelope.kind === 'monitor'
-    if (this.#held.size >= heldMax) this.#transport.onLost(envelope)
+    if (this.#held.size >= heldMax) this.#transport.onLost(envelope, false)
     else
       this.#held.set(
         envelope,

@@ -23,7 +23,7 @@ export interface NetworkEvents extends Scheduler {
   handleNotRemote(envelope: Envelope, isLocal: boolean): void
   handleRejected(envelope: Envelope): void
   /** Called when a fault has dropped an envelope between machines. */
-  handleDropped(envelope: Envelope): void
+  handleDropped(envelope: Envelope, isRandom: boolean): void
   unsendable(envelope: Envelope, error: unknown): void
   handleActorsLost(addresses: readonly string[], reason: string): void
 }
@@ -185,7 +185,7 @@ export class ThreadNetwork implements LinkEvents {
         return true
       },
       onRejected: envelope => events.handleRejected(envelope),
-      onLost: envelope => events.handleDropped(envelope),
+      onLost: (envelope, isRandom) => events.handleDropped(envelope, isRandom),
       isRunning: async address => (await this.#directory.route(this.#ordinal, address).catch(() => null)) !== null,
       onHealed: () => {
         this.#faultyLinks = undefined

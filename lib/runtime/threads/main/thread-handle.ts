@@ -239,8 +239,8 @@ export class ThreadHandle {
   }
 
   /** Returns what an actor is doing, or undefined if the thread is paused or stuck. */
-  inspectActor(address: string): Promise<ActorInspection | undefined> {
-    return this.#unlessStuck(thread => thread.inspectActor(address))
+  inspectActor(address: string, object?: string): Promise<ActorInspection | undefined> {
+    return this.#unlessStuck(thread => thread.inspectActor(address, object))
   }
 
   /** Returns an actor that waits for real I/O, or undefined if there is none or the thread does not respond. */

@@ -26,7 +26,7 @@ function* resolveTarget(client: ExperimentApiClient, { target, namespace }: WhyS
 export function* askWhy(host: ExperimentHost, client: ExperimentApiClient, step: WhyStep): Task<ConditionResult> {
   if (host.why === undefined) throw new ExperimentRunError('this cluster records no causes', step.path)
   const target = yield* resolveTarget(client, step)
-  const answer = formatExplanation(yield* awaitResult(host.why(target, step.namespace), step.path), width)
+  const answer = formatExplanation(yield* awaitResult(host.why(target, step.namespace), step.path), { width })
   const flat = answer.replace(/\s+/g, ' ')
   const missing = step.contains.filter(text => !flat.includes(text))
   return {

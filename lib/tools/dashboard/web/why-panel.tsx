@@ -8,6 +8,7 @@ import {
   type WhyAnswer
 } from '../../../observability/history/story/index.js'
 import type { Step } from '../../../observability/history/why/index.js'
+import { formatDuration } from '../../../runtime/std/index.js'
 import { messagesOfStep } from '../views/index.js'
 import type { DashboardState, Question } from './dashboard-state.js'
 import { formatDisplayTime } from './format-time.js'
@@ -103,6 +104,9 @@ function StepLine({ dashboard, step }: { readonly dashboard: DashboardState; rea
       >
         <time>{formatDisplayTime(step.atUs)}</time>
         <span>{abbreviateLongWords(step.text)}</span>
+        {step.endedMs !== undefined && (
+          <span class="soft">This fault ended after {formatDuration(step.endedMs - step.timeMs)}.</span>
+        )}
         {step.gap !== undefined && <span class="soft">{step.gap}</span>}
       </button>
     </li>

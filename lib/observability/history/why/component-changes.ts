@@ -1,0 +1,75 @@
+// Finds what has happened to a machine or an actor, and what keeps it from working now.
+
+import { type ClusterView, findObstacle } from './availability.js'
+import { type FaultSpan, stops } from './fault-spans.js'
+import type { History } from './history.js'
+import { changesToExplain, importantChanges } from './importance.js'
+import { leaderSubjects, leadershipChangesOf } from './leaders.js'
+import { actorOfRecord, type Found } from './lookup.js'
+import { actorOf, isController, machineOf, nodeNamed } from './names.js'
+import { findWaiting, type Waiting } from './waiting.js'
+
+type ChainRecord = Found['record']
+
+const isMachine = (name: string): boolean => !name.includes('/')
+const byPosition = (a: ChainRecord, b: ChainRecord): number => a.position - b.position
+
+function stopsPartOf(span: FaultSpan, name: string): boolean {
+  if (!isMachine(name)) return stops(span, name)
+  return [...span.targets].some(target => machineOf(target) === name && stops(span, target))
+}
+
+/** A link fault has two ends. It is aimed at the machines that have the most of its links. */
+function isAimedAt({ targets }: FaultSpan, machine: string): boolean {
+  const linkCounts = new Map<string, number>()
+  for (const end of [...targets].flatMap(target => target.split('>')))
+    if (end !== '*') linkCounts.set(end, (linkCounts.get(end) ?? 0) + 1)
+  return linkCounts.get(machine) === Math.max(...linkCounts.values())
+}
+
+/** Returns the faults that stopped a machine or an actor, and its changes of leadership, oldest first. */
+export function stopsAndElectionsOf(history: History, name: string): ChainRecord[] {
+  const faults = history.faults.all.filter(span => stopsPartOf(span, name)).map(({ fault }) => fault)
+  const candidate = isController(name) ? `${machineOf(name)}/controller-manager` : name
+  const object = leaderSubjects.get(actorOf(candidate))
+  const elections = object === undefined ? [] : leadershipChangesOf(history, object)
+  return [...new Set(faults), ...elections.filter(change => actorOfRecord(change) === candidate)].sort(byPosition)
+}
+
+/** For a machine that is a node, this includes the last change of its Node. */
+export function lastChangesOfComponent(history: History, name: string): ChainRecord[] {
+  const changes = stopsAndElectionsOf(history, name)
+  const lastStop = changes.findLast(({ entry }) => entry.type === 'fault')
+  const last = [lastStop, changes.at(-1)].flatMap(change => change ?? [])
+  return [...changesToExplain(history, nodeNamed(name)), ...new Set(last)].sort(byPosition)
+}
+
+export const allChangesOfComponent = (history: History, name: string): ChainRecord[] =>
+  [...importantChanges(history, nodeNamed(name)), ...stopsAndElectionsOf(history, name)].sort(byPosition)
+
+export function waitingOfComponent(view: ClusterView, name: string): Waiting[] {
+  const { history, components } = view
+  const isNode = history.lastWriteOf(nodeNamed(name)) !== undefined
+  const ofNode = isNode ? findWaiting(view, nodeNamed(name)) : []
+  const stopping = history.faults.active.filter(span => isMachine(name) && stops(span, name))
+  if (stopping.length > 0) {
+    const state = stopping.some(({ effect }) => effect === 'down') ? 'down' : 'paused'
+    const own = { object: name, text: `${name} is ${state}.`, faults: stopping.map(({ fault }) => fault) }
+    return [own, ...ofNode.filter(({ component }) => machineOf(component ?? '') !== name)]
+  }
+  const addresses = isMachine(name)
+    ? components
+        .filter(({ address }) => machineOf(address) === name && !isController(address))
+        .map(({ address }) => address)
+    : [name]
+  const needed = addresses.some(address => actorOf(address) === 'apiserver') ? [...addresses, 'store'] : addresses
+  const own = needed.flatMap(component => {
+    const obstacle = findObstacle(view, component, undefined)
+    return obstacle === undefined ? [] : [{ object: name, component, ...obstacle }]
+  })
+  return [...ofNode, ...own.filter(({ text }) => !ofNode.some(wait => wait.text === text))]
+}
+
+/** Returns the active faults on a machine or an actor, whether or not they have had an effect. */
+export const activeFaultsOn = ({ faults }: History, name: string): FaultSpan[] =>
+  faults.active.filter(span => stopsPartOf(span, name) || span.hits.has(name) || isAimedAt(span, machineOf(name)))

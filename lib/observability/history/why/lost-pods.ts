@@ -1,0 +1,43 @@
+// Finds the last pod that a workload lost without its own controller having asked for that.
+
+import { type History, isWrite, type Write } from './history.js'
+import { actorOf, parseObjectName } from './names.js'
+
+/** The kinds of workloads, and the controller that deletes their pods to scale or to update. */
+const podControllers: ReadonlyMap<string, string> = new Map([
+  ['Deployment.apps', 'replicaset-controller'],
+  ['ReplicaSet.apps', 'replicaset-controller'],
+  ['ReplicationController', 'replication-controller'],
+  ['StatefulSet.apps', 'statefulset-controller'],
+  ['DaemonSet.apps', 'daemonset-controller'],
+  ['Job.batch', 'job-controller']
+])
+
+/** Returns the write that deleted or failed that pod. */
+export function findLastPodLoss(history: History, workload: string): Write | undefined {
+  const controller = podControllers.get(workload.slice(0, workload.indexOf('/')))
+  if (controller === undefined) return undefined
+  const { kind, namespace, name } = parseObjectName(workload)
+  const ownerOfReplicaSet = (owner: string): string | undefined =>
+    history.lastWriteOf(owner.replace('ReplicaSet/', `ReplicaSet.apps/${namespace}/`))?.entry.state?.owner
+  const isOwned = ({ entry }: Write): boolean => {
+    const owner = entry.state?.owner
+    return owner !== undefined && [owner, ownerOfReplicaSet(owner)].includes(`${kind}/${name}`)
+  }
+  let last: Write | undefined
+  for (const object of history.objects()) {
+    if (!object.startsWith(`Pod/${namespace}/`)) continue
+    const losses = history.changesOf(object).filter(change => isWrite(change) && isLoss(history, change, controller))
+    const loss = (losses as Write[]).findLast(isOwned)
+    if (loss !== undefined && loss.position > (last?.position ?? -1)) last = loss
+  }
+  return last
+}
+
+function isLoss(history: History, { entry }: Write, controller: string): boolean {
+  const { changes, state, from = '' } = entry
+  const before = history.write(entry.previous)?.entry.state
+  if (before?.terminating !== undefined || before?.phase === 'Failed' || before?.phase === 'Succeeded') return false
+  if (changes.includes('phase') && state?.phase === 'Failed') return true
+  return (changes.includes('terminating') || changes.includes('deleted')) && actorOf(from) !== controller
+}

@@ -1,0 +1,88 @@
+// Answers a question as a user asks it: about an object or a target of `kabuki chaos`, now or at an earlier time.
+
+import { activeFaultsOn, lastChangesOfComponent } from './component-changes.js'
+import { componentsAtEnd, parseMoment } from './earlier-moment.js'
+import { type ExplainOptions, type Explanation, explain, explainComponent } from './explanation.js'
+import type { History } from './history.js'
+import { changesToExplain } from './importance.js'
+import { describeObject } from './names.js'
+import { findSubject } from './subject.js'
+import { findTargets, isLabelTarget } from './targets.js'
+import { formatExplanation, formatTimeOfDay } from './text.js'
+
+export interface Question {
+  /** `KIND/NAME`, or a target of `kabuki chaos`. */
+  readonly target: string
+  readonly namespace?: string | undefined
+  /** A time of day in UTC, a timestamp, or a duration before now. */
+  readonly at?: string | undefined
+  readonly all?: boolean | undefined
+}
+
+export interface WhyAnswer extends Explanation {
+  /** The answer as `kabuki why` prints it. */
+  readonly text: string
+}
+
+export type QuestionResult =
+  | { readonly ok: true; readonly answer: WhyAnswer }
+  | { readonly ok: false; readonly error: string }
+
+export interface QuestionOptions extends Omit<ExplainOptions, 'all'> {
+  /** What the target matches in the running cluster, for a target that the record alone cannot resolve. */
+  readonly matches?: readonly string[] | undefined
+}
+
+export function answerQuestion(history: History, question: Question, options: QuestionOptions): QuestionResult {
+  if (question.at === undefined) return answerAtEnd(history, question, options)
+  const { nowMs, matches } = options
+  const atMs = parseMoment(question.at.trim(), nowMs)
+  if (atMs === undefined)
+    return failure(
+      `${JSON.stringify(question.at)} is not a time: write 12:00:05, 2025-01-31T12:00:05Z, or 5m for five minutes ago`
+    )
+  const { sinceMs = nowMs } = history
+  if (atMs < sinceMs || Math.floor(atMs / 1000) > nowMs / 1000)
+    return failure(
+      `${question.at} is outside the record, which runs from ${formatTimestamp(sinceMs)} to ${formatTimestamp(nowMs)}`
+    )
+  const earlier = history.until(atMs)
+  const components = componentsAtEnd(earlier, options.components)
+  const result = answerAtEnd(earlier, question, { components, nowMs: Math.min(atMs, nowMs), matches })
+  return result.ok ? result : failure(`at ${formatTimeOfDay(atMs)}, ${result.error}`)
+}
+
+const failure = (error: string): QuestionResult => ({ ok: false, error })
+const formatTimestamp = (timeMs: number): string => new Date(timeMs).toISOString().replace(/\.\d+/, '')
+
+/** The name of an object begins with its kind. */
+const isObject = (name: string): boolean => /^[A-Z]/.test(name)
+
+function answerAtEnd(history: History, question: Question, options: QuestionOptions): QuestionResult {
+  const { namespace = 'default', all } = question
+  const target = question.target.trim()
+  const subject = findSubject(history, target, namespace)
+  const found = subject.ok ? [] : (options.matches ?? findTargets({ history, ...options }, target, namespace))
+  const name = subject.ok ? subject.object : mostAffected(history, found)
+  if (name === undefined)
+    return failure(subject.ok || isLabelTarget(target) ? `nothing matches ${target}` : subject.error)
+  const explanation = (subject.ok || isObject(name) ? explain : explainComponent)(history, name, { ...options, all })
+  const shownName = isObject(name) ? describeObject(name, '') : name
+  const note = `${target} has ${found.length} matches. This answer is about ${shownName}.`
+  const answer = found.length > 1 ? { ...explanation, note } : explanation
+  return { ok: true, answer: { ...answer, text: formatExplanation(answer, { isComplete: all }) } }
+}
+
+/** Returns the match that has an active fault, or else the one that changed last. */
+function mostAffected(history: History, names: readonly string[]): string | undefined {
+  if (names.length <= 1) return names[0]
+  const hasFault = (name: string): boolean =>
+    isObject(name)
+      ? history.faults.active.some(({ pods }) => pods.includes(name))
+      : activeFaultsOn(history, name).length > 0
+  const lastChangeOf = (name: string): number =>
+    (isObject(name) ? changesToExplain : lastChangesOfComponent)(history, name).at(-1)?.position ?? -1
+  const faulted = names.filter(hasFault)
+  const ranked = (faulted.length > 0 ? faulted : names).map(name => ({ name, position: lastChangeOf(name) }))
+  return ranked.sort((a, b) => b.position - a.position)[0]?.name
+}

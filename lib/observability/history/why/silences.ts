@@ -1,0 +1,103 @@
+// Looks up why a component's heartbeats did not reach the one that observed them.
+
+import { formatDuration } from '../../../runtime/std/index.js'
+import type { SilenceCause } from '../../../runtime/trace/index.js'
+import { coverageOf, type FaultSpan, type Period, stops } from './fault-spans.js'
+import { blocksDisk, blocksMessages, delaysTimers, shortensTimeouts, strongest } from './fault-strength.js'
+import { type Change, type Decision, type History, isWrite, type Recorded } from './history.js'
+import {
+  actorOfRecord,
+  addressesOf,
+  type CauseSource,
+  describeGap,
+  type Found,
+  faultsOf,
+  type Lookup,
+  periodBefore,
+  recordsIn
+} from './lookup.js'
+import { describeActor } from './names.js'
+
+/**
+ * A silence is five heartbeats long. A shorter stop may have prevented none, so it counts only if nothing else explains
+ * the silence.
+ */
+const lastingCoverage = 0.2
+/** A heartbeat is observed up to this long after it was sent. */
+const observationDelayMs = 5_000
+
+export function findSilence(source: CauseSource, cause: SilenceCause, effect: Recorded): Lookup {
+  const { history } = source
+  const { address, forMs, lease } = cause
+  const period = periodOf(history, cause, effect)
+  const spans = history.faults.during(period)
+  const stopping = spans.filter(span => stops(span, address))
+  const lasting = faultsOf(stopping.filter(span => coverageOf(span, period) >= lastingCoverage))
+  const found = lasting.concat(reportsOfSender(source, cause, period))
+  if (found.length > 0) return found
+  const wasRenewed = lease !== undefined && hasLaterRenewal(history, lease, effect)
+  // The first brief stop ended the incarnation that led. Later ones struck its successors.
+  if (!wasRenewed && stopping.length > 0) return faultsOf(stopping.slice(0, 1))
+  const observer = actorOfRecord(effect)
+  const relays = wasRenewed ? addressesOf(source, 'apiserver') : []
+  const senders = lease === undefined ? [address] : relays
+  const isOnPath = (span: FaultSpan): boolean =>
+    delaysTimers(span, address) ||
+    (lease === undefined && blocksDisk(span, address, period)) ||
+    // A paused observer counts a silence only if there were heartbeats for it to miss.
+    ((span.effect === 'clock' || senders.length > 0) && shortensTimeouts(span, observer, period)) ||
+    (senders.length > 0 && span.hits.has(observer)) ||
+    senders.some(sender => blocksMessages(history, span, sender, observer, period)) ||
+    relays.some(relay => span.effect === 'paused' && stops(span, relay))
+  const onPath = strongest(spans.filter(isOnPath))
+  if (onPath.length > 0) return faultsOf(onPath)
+  const sender = describeActor(address)
+  if (!wasRenewed) return describeGap(source, effect, `why ${sender} was silent for ${formatDuration(forMs)}`)
+  const gap = describeGap(source, effect, `why ${describeActor(observer)} did not count that`)
+  return `${sender} did renew its Lease. ${gap}`
+}
+
+function periodOf(history: History, { forMs, lease }: SilenceCause, effect: Recorded): Period {
+  if (lease === undefined) return periodBefore(effect, forMs)
+  const lastHeartbeat = history.write(lease.revision)
+  if (lastHeartbeat === undefined) return periodBefore(effect, forMs + observationDelayMs)
+  return periodBefore(effect, effect.clusterMs - lastHeartbeat.clusterMs)
+}
+
+/**
+ * Returns the sender's first report of why it stopped, such as a failed renewal, and the later ones that lead to other
+ * causes.
+ */
+function reportsOfSender(
+  source: CauseSource,
+  { address, lease, reportedOn = lease?.object }: SilenceCause,
+  period: Period
+): Found[] {
+  const isFailure = (change: Change): change is Decision =>
+    !isWrite(change) &&
+    change.address === address &&
+    change.clusterMs >= period.fromMs &&
+    change.position < period.position
+  const known = new Set<string>()
+  const found: Found[] = []
+  for (const record of source.history.changesOf(reportedOn ?? '').filter(isFailure)) {
+    const causes = recordsIn(record.entry.why.causes.map(cause => source.find(cause, record))).map(identityOf)
+    if (found.length === 0 || causes.some(cause => !known.has(cause))) found.push({ record })
+    for (const cause of causes) known.add(cause)
+  }
+  return found
+}
+
+/** A decision that is repeated, such as a failed call of a webhook, is the same cause. */
+const identityOf = ({ record: { entry, position } }: Found): string =>
+  entry.type === 'decision' ? `${entry.object} ${entry.action}` : String(position)
+
+function hasLaterRenewal(
+  history: History,
+  { object, revision }: NonNullable<SilenceCause['lease']>,
+  effect: Recorded
+): boolean {
+  const isLaterRenewal = (change: Change): boolean =>
+    isWrite(change) && change.entry.revision > revision && change.position < effect.position
+  return history.changesOf(object).some(isLaterRenewal)
+}

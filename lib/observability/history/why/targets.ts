@@ -1,0 +1,68 @@
+// Finds what a user means by a target of `kabuki chaos`. docs/reference/faults.md lists the forms.
+
+import { matchesGlob } from '../../../runtime/std/index.js'
+import type { ComponentState } from './components.js'
+import type { History } from './history.js'
+import { actorOf, machineOf } from './names.js'
+
+export interface TargetSource {
+  readonly history: History
+  readonly components: readonly ComponentState[]
+}
+
+const podPrefix = /^pods?\//
+const namespacePrefix = /^([a-z0-9][-a-z0-9]*)\/(.*)$/s
+
+/** Splits a target such as `pod/shop/app=web`. The rest is a name, a glob or a label selector. */
+export function parsePodTarget(
+  text: string,
+  defaultNamespace: string
+): { namespace: string; rest: string } | undefined {
+  if (!podPrefix.test(text)) return undefined
+  const path = text.replace(podPrefix, '')
+  const [, namespace = defaultNamespace, rest = path] = namespacePrefix.exec(path) ?? []
+  return { namespace, rest }
+}
+
+/** Returns whether a target selects by labels, which the record does not have. */
+export const isLabelTarget = (text: string): boolean =>
+  text.startsWith('zone/') || (podPrefix.test(text) && /[=!(]/.test(text))
+
+/** Returns the machines, the addresses of the actors, or the pods that match. */
+export function findTargets(source: TargetSource, text: string, namespace: string): string[] {
+  const terms = isLabelTarget(text) && podPrefix.test(text) ? [text] : text.split(',')
+  const found = terms.flatMap(term => {
+    if (isLabelTarget(term)) return targetsOfLastFault(source.history, term)
+    const pods = parsePodTarget(term, namespace)
+    if (pods === undefined) return findComponents(source, term)
+    const pattern = `Pod/${pods.namespace}/${pods.rest}`
+    return [...source.history.objects()].filter(object => matchesGlob(pattern, object))
+  })
+  return [...new Set(found)]
+}
+
+/** Returns what a selector matched when it was last the target of a fault. */
+function targetsOfLastFault({ faults }: History, selector: string): readonly string[] {
+  const span = faults.all.findLast(({ fault }) => fault.entry.selectors?.[0] === selector)
+  if (span === undefined) return []
+  const { pods, targets } = span.fault.entry
+  // The first link of a fault starts at one of its targets.
+  const [machine, peer] = (targets[0] ?? '').split('>')
+  return pods ?? (peer === undefined ? targets : [machine as string])
+}
+
+function findComponents({ history, components }: TargetSource, term: string): string[] {
+  const name = term.replace(/^nodes?\//, '').replace(/(?<=\/(scheduler|controller-manager))_[\w-]+$/, '')
+  const stopped = history.faults.all.filter(({ effect }) => effect === 'down' || effect === 'paused')
+  const faulted = stopped.flatMap(({ targets }) => [...targets]).filter(target => !podPrefix.test(target))
+  const known = [...components.map(({ address }) => address), ...faulted]
+  const machines = known.map(machineOf).filter(machine => machine !== 'root' && matchesGlob(name, machine))
+  if (machines.length > 0) return machines
+  const [role = '', qualifier] = (name === 'follower' ? 'store:follower' : name).split(':')
+  const roles = [role, role.replace(/^kube-/, '')]
+  if (qualifier === 'follower')
+    return components.filter(({ actor, isLeader }) => roles.includes(actor) && !isLeader).map(({ address }) => address)
+  return known.filter(
+    address => matchesGlob(name, address) || (qualifier === undefined && roles.includes(actorOf(address)))
+  )
+}
