@@ -127,7 +127,7 @@ const deleted = at(4, write(pod, 5, 4, { from: controller, changes: ['deleted'],
 
 t.test('a decision leads to the write that made the state, and not to the last write', async t => {
   t.strictSame(ask([tainted, labelled, deleted], pod).text.split('\n'), [
-    '00:00:02  kubectl (user ann) tainted worker-1 with x:NoExecute.',
+    '00:00:02  kubectl (user ann) changed the NoExecute taints of worker-1.',
     '00:00:04  node-lifecycle-controller deleted the pod.'
   ])
 })

@@ -220,7 +220,7 @@ t.test('a StatefulSet waits for a pod, also after a revert, and for its partitio
   ])
   cluster.patch(db, { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } }, 8)
   t.strictSame(cluster.steps('pod/db-0'), [
-    'You changed the pod template of StatefulSet db.',
+    'You changed spec.template.metadata.annotations.version and spec.updateStrategy.rollingUpdate.partition of StatefulSet db.',
     'You set the update strategy of StatefulSet db to RollingUpdate with partition 0.',
     'statefulset-controller deleted the pod, because it had an old pod template of StatefulSet db.',
     'statefulset-controller created the pod, because the previous pod with this name was gone.',

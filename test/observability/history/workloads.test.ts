@@ -54,12 +54,12 @@ t.test('each pod of a Deployment leads to the one request that made it necessary
   const [old] = cluster.pods('web')
   cluster.patch(web, newTemplate, 8)
   t.strictSame(cluster.steps(`pod/${old}`), [
-    'You changed the pod template of Deployment web.',
+    'You changed spec.template.metadata.annotations.version of Deployment web.',
     'deployment-controller scaled ReplicaSet web-* from 1 to 0, because Deployment web was replacing it in a rolling update (maxUnavailable 0).',
     'replicaset-controller deleted the pod, because ReplicaSet web-* had 1 pod and wanted 0.'
   ])
   t.strictSame(cluster.steps(`rs/${replicaSet}`), [
-    'You changed the pod template of Deployment web.',
+    'You changed spec.template.metadata.annotations.version of Deployment web.',
     'deployment-controller deleted the ReplicaSet, because Deployment web had 1 old ReplicaSet and a revisionHistoryLimit of 0.'
   ])
   const [current] = cluster.pods('web')
@@ -121,12 +121,12 @@ t.test('the strategy Recreate is the reason for scaling down', async t => {
   const [old] = cluster.pods('web')
   cluster.patch(`${apps}/deployments/web`, newTemplate, 8)
   t.strictSame(cluster.steps(`pod/${old}`), [
-    'You changed the pod template of Deployment web.',
+    'You changed spec.template.metadata.annotations.version of Deployment web.',
     'deployment-controller scaled ReplicaSet web-* from 1 to 0, because Deployment web had a new pod template and the strategy Recreate.',
     'replicaset-controller deleted the pod, because ReplicaSet web-* had 1 pod and wanted 0.'
   ])
   t.strictSame(cluster.steps(`pod/${cluster.pods('web')[0]}`), [
-    'You changed the pod template of Deployment web.',
+    'You changed spec.template.metadata.annotations.version of Deployment web.',
     'deployment-controller created ReplicaSet web-*, because Deployment web had no ReplicaSet for its pod template.',
     'replicaset-controller created the pod, because ReplicaSet web-* had 0 pods and wanted 1.',
     'scheduler assigned the pod to NODE.'
@@ -152,7 +152,7 @@ t.test('a StatefulSet explains new replicas, replacements, updates and the loss 
   ])
   cluster.patch(db, newTemplate, 15)
   t.strictSame(cluster.steps('pod/db-0'), [
-    'You changed the pod template of StatefulSet db.',
+    'You changed spec.template.metadata.annotations.version of StatefulSet db.',
     'statefulset-controller deleted the pod, because it had an old pod template of StatefulSet db.',
     'statefulset-controller created the pod, because the previous pod with this name was gone.',
     'scheduler assigned the pod to NODE.'
@@ -183,7 +183,7 @@ t.test('a DaemonSet explains its pods by the labels of nodes and by its template
   cluster.patch(`${apps}/daemonsets/agent`, newTemplate, 8)
   const [pod] = cluster.pods('agent')
   t.strictSame(cluster.steps(`pod/${pod}`), [
-    'You changed the pod template of DaemonSet agent.',
+    'You changed spec.template.metadata.annotations.version of DaemonSet agent.',
     'daemonset-controller deleted pod agent-*, because it had an old pod template of DaemonSet agent.',
     'daemonset-controller created the pod, because DaemonSet agent had no pod on worker-1.',
     'scheduler assigned the pod to NODE.'
@@ -288,7 +288,7 @@ t.test('an annotation is not a change of the spec, although it raises the genera
   cluster.patch(`${apps}/deployments/web`, { metadata: { annotations: { note: 'hello' } } })
   t.strictSame(cluster.steps('deployment/web'), ['You scaled the Deployment from 1 to 3.'])
   cluster.patch(`${apps}/deployments/web`, { metadata: { annotations: { note: 'bye' } }, spec: { minReadySeconds: 1 } })
-  t.strictSame(cluster.steps('deployment/web'), ['You changed the spec of the Deployment.'])
+  t.strictSame(cluster.steps('deployment/web'), ['You changed spec.minReadySeconds of the Deployment.'])
 })
 
 t.test('an autoscaler that scales against its metric names its stabilization window', async t => {

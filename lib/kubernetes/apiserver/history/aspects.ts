@@ -14,19 +14,29 @@ import type {
   Lease,
   Node,
   Pod,
+  Service,
   StatefulSet,
   Taint
 } from '../../kinds/index.js'
-import { type ApiObject, type Condition, controllerOf, deepEqual, findCondition } from '../../object/index.js'
+import {
+  type ApiObject,
+  type Condition,
+  controllerOf,
+  deepEqual,
+  findCondition,
+  readJson,
+  writeJson
+} from '../../object/index.js'
+import { type SpecChanges, SpecDiff } from './spec-changes.js'
 
 type Values = Record<string, string>
 
 export interface Aspects {
   readonly values: Values
   /** The aspects that have no value are compared as text, because a verb may change the old object in place. */
-  readonly labels: string | undefined
-  readonly template: string | undefined
-  /** A Deployment's spec without its template. Its generation also counts changes of its annotations. */
+  readonly labels?: string | undefined
+  readonly template?: string
+  /** The spec without its template. The two are kept apart, so that scaling does not parse the template. */
   readonly settings?: string
 }
 
@@ -55,6 +65,7 @@ const valueLengthMax = 256
 const addKindValues = new Map<string, (values: Values, object: never) => void>([
   ['Pod', addPodValues],
   ['Node', addNodeValues],
+  ['Service', addServiceValues],
   ['Deployment.apps', (values, { spec }: Deployment) => setNumber(values, 'historyLimit', spec.revisionHistoryLimit)],
   ['StatefulSet.apps', addStatefulSetValues],
   ['DaemonSet.apps', (values, { spec }: DaemonSet) => setText(values, 'updateStrategy', spec.updateStrategy?.type)],
@@ -68,7 +79,7 @@ const addKindValues = new Map<string, (values: Values, object: never) => void>([
 ])
 
 /**
- * `kind` includes the group. A write to the status can change neither labels nor a template, so those are then skipped.
+ * `kind` includes the group. A write to the status can change neither labels nor a spec, so those are then skipped.
  */
 export function aspectsOf(kind: string, object: ApiObject, isStatusWrite: boolean): Aspects {
   const { metadata } = object
@@ -84,27 +95,48 @@ export function aspectsOf(kind: string, object: ApiObject, isStatusWrite: boolea
   setText(values, 'phase', status?.phase)
   if (Array.isArray(status?.conditions)) addConditions(values, status.conditions)
   addKindValues.get(kind)?.(values, object as never)
-  if (isStatusWrite) return { values, labels: undefined, template: undefined }
-  const aspects = { values, labels: JSON.stringify(metadata.labels), template: JSON.stringify(spec?.template) }
-  return kind === 'Deployment.apps' ? { ...aspects, settings: JSON.stringify({ ...spec, template: null }) } : aspects
+  if (isStatusWrite) return { values }
+  const labels = JSON.stringify(metadata.labels)
+  // A Lease is renewed all the time, and its holder is all that matters.
+  if (spec === undefined || kind === 'Lease.coordination.k8s.io') return { values, labels }
+  if (spec?.template === undefined) return { values, labels, settings: writeJson(spec) }
+  return { values, labels, template: writeJson(spec.template), settings: writeJson({ ...spec, template: undefined }) }
 }
 
-/** Returns the names of the aspects that differ. */
-export function changedAspects(before: Aspects, after: Aspects): string[] {
-  const changes: string[] = []
-  for (const name in after.values) if (after.values[name] !== before.values[name]) changes.push(name)
-  for (const name in before.values) if (after.values[name] === undefined) changes.push(name)
-  if (!isSameJson(before.labels, after.labels)) changes.push('labels')
-  if (!isSameJson(before.template, after.template)) changes.push('template')
-  const mayBeAnnotated = after.settings !== undefined && changes.every(name => ['spec', 'labels'].includes(name))
-  if (mayBeAnnotated && changes.includes('spec') && isSameJson(before.settings, after.settings))
-    changes.push('annotations')
-  return changes
+export interface AspectChanges extends SpecChanges {
+  /** The names of the aspects that differ. */
+  readonly changes: string[]
 }
+
+/** The result has `fields` if the spec or the generation has changed. */
+export function compareAspects(kind: string, before: Aspects, after: Aspects): AspectChanges {
+  const changes = changedValues(before.values, after.values)
+  if (!isSameJson(before.labels, after.labels)) changes.push('labels')
+  const isNewGeneration = changes.includes('spec')
+  if (!isNewGeneration && before.template === after.template && before.settings === after.settings) return { changes }
+  const diff = new SpecDiff()
+  if (before.template !== after.template) diff.compare('template', parse(before.template), parse(after.template))
+  if (diff.count > 0) changes.push('template')
+  if (before.settings !== after.settings) diff.compare('', parse(before.settings) ?? {}, parse(after.settings) ?? {})
+  if (diff.count === 0 && !isNewGeneration) return { changes }
+  // A Deployment's generation also counts changes of its annotations.
+  if (diff.count === 0 && kind === 'Deployment.apps') changes.push('annotations')
+  return { changes, ...diff.changes }
+}
+
+function changedValues(before: Values, after: Values): string[] {
+  const changes: string[] = []
+  for (const name in after) if (after[name] !== before[name]) changes.push(name)
+  for (const name in before) if (after[name] === undefined) changes.push(name)
+  // A deletion raises the generation, although it leaves the spec as it is.
+  return changes.includes('terminating') ? changes.filter(name => name !== 'spec' && name !== 'edits') : changes
+}
+
+const parse = (text: string | undefined): unknown => (text === undefined ? undefined : readJson(text))
 
 /** Clients choose the order of fields, so different texts may hold the same value. */
 const isSameJson = (a: string | undefined, b: string | undefined): boolean =>
-  a === b || deepEqual(JSON.parse(a ?? '{}'), JSON.parse(b ?? '{}'))
+  a === b || deepEqual(parse(a) ?? {}, parse(b) ?? {})
 
 function setText(values: Values, name: string, value: unknown): void {
   if (typeof value === 'string' && value !== '') values[name] = value.slice(0, valueLengthMax)
@@ -140,6 +172,7 @@ function addConditions(values: Values, conditions: readonly (Condition | null)[]
 
 function addPodValues(values: Values, { metadata, spec, status }: Pod): void {
   if ((metadata.deletionGracePeriodSeconds ?? 0) > 0) values.grace = String(metadata.deletionGracePeriodSeconds)
+  if (spec.terminationGracePeriodSeconds === 0) values.graceless = 'true'
   setText(values, 'node', spec.nodeName)
   // A pod's generation also counts its deletion, so it is not its `spec` aspect. It is kept from the first edit on.
   if ((metadata.generation ?? 1) > 1 && metadata.deletionTimestamp === undefined)
@@ -160,4 +193,11 @@ function addNodeValues(values: Values, { spec }: Node): void {
   if (spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/out-of-service') === true)
     values.outOfService = 'true'
   if (spec?.unschedulable === true) values.unschedulable = 'true'
+}
+
+function addServiceValues(values: Values, { spec }: Service): void {
+  const requirements = Object.entries(spec.selector ?? {}).map(([key, value]) => `${key}=${value}`)
+  setText(values, 'selector', requirements.sort().join(','))
+  setText(values, 'targetPorts', spec.ports?.map(({ targetPort, protocol }) => `${targetPort}/${protocol}`).join(','))
+  if (spec.publishNotReadyAddresses === true) values.publishesNotReady = 'true'
 }

@@ -6,7 +6,7 @@
 import { type ApiObject, formatHistoryKind } from '../../object/index.js'
 import type { ServerContext } from '../context/actor-protocol.js'
 import type { ResourceCall } from '../request/resource-request-and-response.js'
-import { type Aspects, aspectsOf, changedAspects } from './aspects.js'
+import { type AspectChanges, type Aspects, aspectsOf, compareAspects } from './aspects.js'
 
 export interface CommittedWrite {
   readonly revision: number
@@ -25,11 +25,19 @@ const eventKinds = new Set(['Event', 'Event.events.k8s.io'])
 const kindOf = ({ resource }: ResourceCall): string =>
   formatHistoryKind(resource.groupKind.kind, resource.groupKind.group)
 
+/** These are most of the writes to pods, so they must not pay for a comparison of specs. */
+const keepsSpec = ({ target: { verb, subresource }, isEviction }: ResourceCall): boolean =>
+  subresource === 'status' ||
+  subresource === 'binding' ||
+  isEviction === true ||
+  verb === 'delete' ||
+  verb === 'deletecollection'
+
 /** Returns the aspects to pass as `before`, or undefined if none are needed. Call it before the object is changed. */
 export function captureAspects(ctx: ServerContext, call: ResourceCall, object: ApiObject): Aspects | undefined {
   if (!ctx.keepsHistory) return undefined
   const kind = kindOf(call)
-  return eventKinds.has(kind) ? undefined : aspectsOf(kind, object, call.target.subresource === 'status')
+  return eventKinds.has(kind) ? undefined : aspectsOf(kind, object, keepsSpec(call))
 }
 
 export function recordWrite(ctx: ServerContext, call: ResourceCall, write: CommittedWrite): void {
@@ -38,7 +46,8 @@ export function recordWrite(ctx: ServerContext, call: ResourceCall, write: Commi
   const { namespace = '', name = '', uid } = object.metadata
   const kind = kindOf(call)
   const after = previous === 0 ? captureValues(kind, object) : captureAspects(ctx, call, object)
-  const changes = before !== undefined && after !== undefined ? changedAspects(before, after) : []
+  const { changes, fields, moreFields, images }: AspectChanges =
+    before !== undefined && after !== undefined ? compareAspects(kind, before, after) : { changes: [] }
   if (isRemoved) changes.push('deleted')
   const isRenewal = kind === 'Lease.coordination.k8s.io' && previous > 0 && changes.length === 0
   const isExternal = call.from === undefined
@@ -55,6 +64,9 @@ export function recordWrite(ctx: ServerContext, call: ResourceCall, write: Commi
       subresource: call.isEviction ? 'eviction' : call.target.subresource || undefined,
       changes: previous === 0 ? created : changes,
       state: after?.values,
+      fields,
+      moreFields,
+      images,
       uid: isRemoved ? uid : undefined,
       why: call.why
     },
@@ -62,6 +74,6 @@ export function recordWrite(ctx: ServerContext, call: ResourceCall, write: Commi
   )
 }
 
-/** A new object is not compared with anything, so its labels and template are skipped. */
+/** A new object is not compared with anything, so its labels and spec are skipped. */
 const captureValues = (kind: string, object: ApiObject): Aspects | undefined =>
   eventKinds.has(kind) ? undefined : aspectsOf(kind, object, true)
