@@ -23,6 +23,7 @@ import {
   doneOrRetry,
   type ReconcileResult
 } from '../controller-framework.js'
+import { EndpointHistory } from './endpoint-history.js'
 import {
   type AddressType,
   addressTypesOf,
@@ -36,6 +37,7 @@ import {
   serviceNameLabel,
   sliceManager
 } from './endpoint-plan.js'
+import { type EndpointState, holdOfUnmanaged } from './endpoint-reasons.js'
 import {
   endpointSubsets,
   endpointsManagedByLabel,
@@ -85,6 +87,8 @@ class EndpointSliceController {
   readonly #deletionRevisions = new Map<string, number>()
   /** For each Service, how many syncs in a row have skipped a pod without a node. */
   readonly #skipRetries = new Map<string, number>()
+  /** The keys are the UIDs of Services. */
+  readonly #histories = new Map<string | undefined, EndpointHistory>()
   #zoneShares: ReadonlyMap<string, number> | undefined
 
   constructor(scope: ControllerScope) {
@@ -100,7 +104,10 @@ class EndpointSliceController {
     this.#nodes = scope.informer({ resource: resources.nodes })
     this.#services.addHandler({
       add: service => this.#enqueue(service),
-      update: (_, service) => this.#enqueue(service),
+      update: (old, service) => {
+        if (old.metadata.uid !== service.metadata.uid) this.#histories.delete(old.metadata.uid)
+        this.#enqueue(service)
+      },
       delete: service => this.#serviceDeleted(service)
     })
     this.#pods.addHandler({
@@ -152,6 +159,8 @@ class EndpointSliceController {
 
   #serviceDeleted(service: Service): void {
     const key = objectKey(service.metadata)
+    this.#histories.delete(service.metadata.uid)
+    this.#scope.holds.set(service, undefined)
     this.#skipRetries.delete(key)
     this.#sliceTriggerTimes.forget(key)
     this.#endpointsTriggerTimes.forget(key)
@@ -194,7 +203,11 @@ class EndpointSliceController {
     const service = this.#services.store.get(key)
     if (service === undefined) return 'done'
     const pods = this.#selectPods(service)
-    if (pods === undefined) return 'done'
+    if (pods === undefined) {
+      this.#histories.delete(service.metadata.uid)
+      this.#scope.holds.set(service, isManagedByApiServer(service) ? undefined : holdOfUnmanaged(service))
+      return 'done'
+    }
     const managedSlices = this.#slices.store
       .byIndex('service', key)
       .filter(({ metadata }) => metadata.labels?.[managedByLabel] === sliceManager)
@@ -210,11 +223,14 @@ class EndpointSliceController {
     }
     const { client } = this.#scope
     const errors: string[] = []
+    const nodeOf = (name: string) => this.#nodes.store.get(name)
+    const allGroups: EndpointGroup[] = []
     for (const type of types) {
       const slices = managedSlices.filter(
         slice => slice.addressType === type && isUsable(slice) && !isBeingDeleted(slice)
       )
-      const groups = desiredEndpoints(service, pods, name => this.#nodes.store.get(name), type)
+      const groups = desiredEndpoints(service, pods, nodeOf, type)
+      allGroups.push(...groups)
       const plan = planSlices(
         this.#addZoneHints(service, groups, slices, type),
         slices,
@@ -231,7 +247,9 @@ class EndpointSliceController {
         managedSlices.filter(slice => !isUsable(slice))
       ))
     )
-    const skipped = missingNodeErrors(service, pods, name => this.#nodes.store.get(name))
+    if (this.#scope.ctx.keepsHistory)
+      this.#recordSync({ service, pods, groups: allGroups, nodeOf }, managedSlices.filter(isUsable), errors[0])
+    const skipped = missingNodeErrors(service, pods, nodeOf)
     this.#retryWhileSkipping(key, skipped.length > 0)
     if (errors.length === 0 && skipped.length === 0) return 'done'
     const message = errors[0] ?? (skipped.length === 1 ? skipped[0] : `[${skipped.join(', ')}]`)
@@ -242,6 +260,21 @@ class EndpointSliceController {
       `Error updating Endpoint Slices for Service ${key}: ${message}`
     )
     return errors.length === 0 ? 'done' : 'retry'
+  }
+
+  /** `slices` are those from before the sync. */
+  #recordSync(state: EndpointState, slices: readonly EndpointSlice[], error: string | undefined): void {
+    const { ctx, holds } = this.#scope
+    const { service } = state
+    const { uid, namespace = '' } = service.metadata
+    // The Service may have been deleted during the writes.
+    if (this.#services.store.get(objectKey(service.metadata))?.metadata.uid !== uid) return
+    if (error !== undefined) return holds.set(service, { text: `cannot update the EndpointSlices of {}: ${error}` })
+    if (isBeingDeleted(service)) return holds.set(service, undefined)
+    const findPod = (name: string) => this.#pods.store.get(objectKey({ namespace, name }))
+    const history = this.#histories.get(uid) ?? new EndpointHistory(ctx, findPod)
+    this.#histories.set(uid, history)
+    holds.set(service, history.observe(state, slices))
   }
 
   /**
