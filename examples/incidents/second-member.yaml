@@ -21,4 +21,4 @@ steps:
   - name: "symptom: the new member cannot be removed"
     run: kabuki store remove worker-1 --data-dir "$(dirname "$KUBECONFIG")" 2>&1 | grep 'no leader'
   - why: store
-    contains: [partitioned control-0, majority]
+    contains: [partitioned control-0, added worker-1/store, the majority became 2 of 2, only from 1 of 2 voters]

@@ -61,7 +61,13 @@ export function idleLeaderTicks(core: RaftCore): number {
  */
 function checkQuorum(core: RaftCore): boolean {
   const { voters, outgoing } = core.membership
-  const hasQuorum = isMajorityActive(core, voters) && (outgoing === undefined || isMajorityActive(core, outgoing))
+  // In a joint membership, the outgoing voters decide if the incoming ones have a majority.
+  const deciding = isMajorityActive(core, voters) ? outgoing : voters
+  const hasQuorum = deciding === undefined || isMajorityActive(core, deciding)
+  if (!hasQuorum) {
+    const active = [core.id, ...core.peers.filter(peer => core.progress.get(peer)?.active === true)]
+    core.lostQuorum = { term: core.term, voters: deciding, active }
+  }
   for (const progress of core.progress.values()) progress.active = false
   return hasQuorum
 }

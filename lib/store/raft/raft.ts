@@ -60,7 +60,7 @@ import {
 } from './membership-change.js'
 import type { CommittedPosition, Entry, HardState, Message, Snapshot, SnapshotMeta } from './message.js'
 import { type ElectionDetails, electionDetailsOf } from './report-election-progress.js'
-import { type PersistedRaftState, RaftCore, type ReadState } from './state-and-role-transitions.js'
+import { type LostQuorum, type PersistedRaftState, RaftCore, type ReadState } from './state-and-role-transitions.js'
 import { type RaftStatus, statusOf } from './status.js'
 import { step } from './step.js'
 
@@ -418,6 +418,11 @@ export class Raft {
   /** Returns the election state for an observer, including the terms of up to `entriesMax` of the last entries. */
   electionDetails(entriesMax: number): ElectionDetails {
     return electionDetailsOf(this.#core, entriesMax)
+  }
+
+  /** The last quorum check that this member failed as a leader, or null if it has failed none. */
+  get lostQuorum(): LostQuorum | null {
+    return this.#core.lostQuorum
   }
 
   status(): RaftStatus {

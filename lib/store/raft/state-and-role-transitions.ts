@@ -37,6 +37,15 @@ export interface ReadState {
 }
 
 const noData = new Uint8Array(0)
+/** What a leader counted in the quorum check that made it step down. */
+export interface LostQuorum {
+  readonly term: number
+  /** The voters that lacked a majority. In a joint membership, they are the incoming or the outgoing ones. */
+  readonly voters: readonly string[]
+  /** The leader and the members that had responded to it, including learners. */
+  readonly active: readonly string[]
+}
+
 const noTicks = -1
 
 export class RaftCore {
@@ -88,6 +97,7 @@ export class RaftCore {
   messagesAfterSave: Message[] = []
   readStates: ReadState[] = []
   readsLost: number[] = []
+  lostQuorum: LostQuorum | null = null // This is only for observers, and Raft never reads it.
 
   constructor(config: RaftConfig, recovered: PersistedRaftState | null, applied: number) {
     this.settings = resolveSettings(config)

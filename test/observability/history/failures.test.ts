@@ -146,7 +146,7 @@ const leaderFaults = [
     'stop',
     'store',
     {},
-    /^You stopped (\S+)\. \1 handed the leadership over to (\S+), because it was stopping\. \2 became the leader/
+    /^You stopped (\S+)\. \1 began to hand the leadership over to (\S+), because it was stopping\. \2 became the leader.* \1 had asked it to take over/
   ],
   ['kill', 'scheduler', {}, /^You killed \S+ \S+ took Lease kube-scheduler, because .* had not renewed it for 15 s\.$/],
   [
@@ -182,6 +182,13 @@ t.test('a leader that a higher term deposed does not say that it had lost its ma
   t.notMatch(elections.join(' '), /had a majority again/)
 })
 
+t.test('a member that times out without a pre-vote does not say that its leader had stopped leading', async t => {
+  const cluster = new ExplainedCluster({ nodes: 0, stores: 3, preVote: false })
+  cluster.inject('pause', 'store:leader')
+  cluster.wait(3)
+  t.match(sentencesOf(cluster.why('store')).join(' '), /became the leader for term \d+, because it had not heard from/)
+})
+
 t.test('a store without a quorum says which faults keep it from having a leader', async t => {
   const cluster = new ExplainedCluster({ nodes: 1, stores: 3 })
   for (const machine of ['control-1', 'control-2']) cluster.inject('kill', machine, { stayDown: true })
@@ -190,7 +197,7 @@ t.test('a store without a quorum says which faults keep it from having a leader'
   t.strictSame(answer.faults, ['kill-1', 'kill-2'])
   t.match(
     answer.text.replace(/\s+/g, ' '),
-    /stepped down, because it had not heard from a majority.* No store is the leader at the moment/
+    /stepped down, because it had not heard from a majority.* only from 1 of 3 voters.* No store is the leader at the moment/
   )
 })
 

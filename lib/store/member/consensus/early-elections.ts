@@ -65,6 +65,7 @@ export class Elections {
 
   campaign(ctx: ReadonlyContext): void {
     this.#deps.ticker.catchUp(ctx)
+    this.history.handleCampaign()
     this.#deps.raft.campaign()
   }
 
@@ -75,7 +76,7 @@ export class Elections {
     ticker.catchUp(ctx)
     raft.peerDown(peer)
     if (!wasLeader) return
-    this.history.handleLeaderExit()
+    this.history.handleLeaderExit(ctx)
     // Clusters normally use lease reads. Raft then schedules no early election, so only our timer starts one.
     if (config.leaseReads === true) ctx.run(this.#scheduleCampaignIfGone(ctx, peer))
     else this.#scheduleCampaign(ctx)

@@ -15,6 +15,7 @@ export type RaftView = Pick<
   | 'lastCommitted'
   | 'uncommittedBytes'
   | 'status'
+  | 'lostQuorum'
   | 'entries'
   | 'electionDetails'
 >
