@@ -163,6 +163,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: ['lib/runtime/std', ...of('kubernetes', 'feature-gates names object usage cel')],
     packages: ['re2js']
   },
+  'lib/kubernetes/aspects': { imports: ['lib/kubernetes/object'], types: ['lib/kubernetes/kinds'] },
   'lib/kubernetes/network': { imports: ports },
   'lib/kubernetes/container-environment': { imports: ['lib/runtime/std', ...of('kubernetes', 'object network kinds')] },
   'lib/kubernetes/health': {
@@ -182,7 +183,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/runtime/protobuf',
       'lib/store/storage',
       ...api,
-      ...of('kubernetes', 'network health openapi cel yaml exec')
+      ...of('kubernetes', 'aspects network health openapi cel yaml exec')
     ],
     types: ['lib/kubernetes/client'], // The client folder defines the protocol for calling the API with actor messages.
     packages: ['sorted-btree'],
@@ -701,7 +702,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...realPorts,
       'lib/runtime/protobuf',
       ...of('store', 'wal member etcd-storage'),
-      ...of('kubernetes', 'feature-gates names object health network network/ingress-router/node proxy'),
+      ...of('kubernetes', 'feature-gates names object aspects health network network/ingress-router/node proxy'),
       ...of('containers', 'faulty-volume faulty-volume/node'),
       ...of(
         'containers',

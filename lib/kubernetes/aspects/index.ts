@@ -13,6 +13,7 @@ import type {
   Lease,
   Node,
   Pod,
+  Service,
   StatefulSet,
   Taint
 } from '../kinds/index.js'
@@ -44,6 +45,7 @@ const valueLengthMax = 256
 const addKindValues = new Map<string, (values: Values, object: never) => void>([
   ['Pod', addPodValues],
   ['Node', addNodeValues],
+  ['Service', addServiceValues],
   ['Deployment.apps', (values, { spec }: Deployment) => setNumber(values, 'historyLimit', spec.revisionHistoryLimit)],
   ['StatefulSet.apps', addStatefulSetValues],
   ['DaemonSet.apps', (values, { spec }: DaemonSet) => setText(values, 'updateStrategy', spec.updateStrategy?.type)],
@@ -108,6 +110,7 @@ function addConditions(values: Values, conditions: readonly (Condition | null)[]
 
 function addPodValues(values: Values, { metadata, spec, status }: Pod): void {
   if ((metadata.deletionGracePeriodSeconds ?? 0) > 0) values.grace = String(metadata.deletionGracePeriodSeconds)
+  if (spec.terminationGracePeriodSeconds === 0) values.graceless = 'true'
   setText(values, 'node', spec.nodeName)
   // A pod's generation also counts its deletion, so it is not its `spec` aspect. It is kept from the first edit on.
   if ((metadata.generation ?? 1) > 1 && metadata.deletionTimestamp === undefined)
@@ -128,4 +131,11 @@ function addNodeValues(values: Values, { spec }: Node): void {
   if (spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/out-of-service') === true)
     values.outOfService = 'true'
   if (spec?.unschedulable === true) values.unschedulable = 'true'
+}
+
+function addServiceValues(values: Values, { spec }: Service): void {
+  const requirements = Object.entries(spec.selector ?? {}).map(([key, value]) => `${key}=${value}`)
+  setText(values, 'selector', requirements.sort().join(','))
+  setText(values, 'targetPorts', spec.ports?.map(({ targetPort, protocol }) => `${targetPort}/${protocol}`).join(','))
+  if (spec.publishNotReadyAddresses === true) values.publishesNotReady = 'true'
 }
