@@ -2,10 +2,20 @@
 // value, because a spec may hold a password.
 
 import { getOwn } from '../../../runtime/std/index.js'
-import type { ImageChange, WriteEntry } from '../../../runtime/trace/index.js'
 import { deepEqual } from '../../object/index.js'
 
-export type SpecChanges = Pick<WriteEntry, 'fields' | 'moreFields' | 'images'>
+interface ImageChange {
+  readonly container: string
+  readonly from: string
+  readonly to: string
+}
+
+/** These become the members of the same names in the write's history entry. */
+export interface SpecChanges {
+  readonly fields?: readonly string[]
+  readonly moreFields?: number | undefined
+  readonly images?: readonly ImageChange[] | undefined
+}
 
 type JsonMap = Readonly<Record<string, unknown>>
 
