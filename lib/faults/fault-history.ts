@@ -105,7 +105,9 @@ function strengthOf(conditions: FaultConditions): FaultStrength | undefined {
     return { delayMs: (link.delayMs ?? 0) + (link.jitterMs ?? 0), failShare: link.loss ?? 0, rate: 1 }
   if (disk !== undefined)
     return { delayMs: disk.delayMs ?? 0, failShare: disk.isFull === true ? 1 : (disk.failShare ?? 0), rate: 1 }
-  return clock && { delayMs: Object.values(clock.jumps ?? {})[0] ?? 0, failShare: 0, rate: clock.rate ?? 1 }
+  if (clock === undefined) return undefined
+  const [jumpMs = 0] = Object.values(clock.jumps ?? {})
+  return { delayMs: jumpMs, failShare: 0, rate: clock.rate ?? 1, offsetMs: clock.skewMs ?? jumpMs }
 }
 
 function effectOf(conditions: FaultConditions, actions: readonly HostAction[]): FaultEffect {

@@ -163,7 +163,10 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: ['lib/runtime/std', ...of('kubernetes', 'feature-gates names object usage cel')],
     packages: ['re2js']
   },
-  'lib/kubernetes/aspects': { imports: ['lib/kubernetes/object'], types: ['lib/kubernetes/kinds'] },
+  'lib/kubernetes/aspects': {
+    imports: ['lib/kubernetes/object'],
+    types: ['lib/runtime/actor', 'lib/kubernetes/kinds']
+  },
   'lib/kubernetes/network': { imports: ports },
   'lib/kubernetes/container-environment': { imports: ['lib/runtime/std', ...of('kubernetes', 'object network kinds')] },
   'lib/kubernetes/health': {
@@ -176,7 +179,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     types: ['lib/kubernetes/kinds']
   },
   'lib/kubernetes/network/ingress-router/node': { imports: [...realPorts, 'lib/kubernetes/network'], node: true },
-  'lib/kubernetes/client': { imports: [...base, ...api] },
+  'lib/kubernetes/client': { imports: [...base, ...api, 'lib/kubernetes/aspects'] },
   'lib/kubernetes/apiserver': {
     imports: [
       ...ports,

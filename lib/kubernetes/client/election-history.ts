@@ -1,10 +1,10 @@
 // Gives the reasons for taking a Lease and for giving it up.
 
 import type { Attribution } from '../../runtime/actor/index.js'
+import { lastChangeOf } from '../aspects/index.js'
 import type { Lease } from '../kinds/index.js'
 import type { Candidate } from '../names/index.js'
 import { historyNameOf } from '../object/index.js'
-import { lastChangeOf } from './causes.js'
 import { describeFailure, extendCauses } from './failed-requests.js'
 import type { ApiError } from './result.js'
 

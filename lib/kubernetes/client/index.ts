@@ -1,10 +1,10 @@
 // The client library that cluster components use to access the API. It has a typed client, informers, work queues,
 // leader election and an event recorder.
 
+export { deletionOf, lastChangeOf, lastChangeOfNamed } from '../aspects/index.js'
 export { ApiClient, type ClientContext } from './api-client.js'
 export type { ApiProtocol, ApiRef, ApiRequest, ApiResponse } from './api-protocol.js'
 export { BackOff } from './back-off.js'
-export { deletionOf, lastChangeOf, lastChangeOfNamed } from './causes.js'
 export { EventRecorder, referenceOf } from './event-recorder.js'
 export { describeFailure } from './failed-requests.js'
 export { type Hold, Holds } from './holds.js'

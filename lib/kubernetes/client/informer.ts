@@ -26,6 +26,7 @@ import {
   type StreamBatch,
   unattributed
 } from '../../runtime/actor/index.js'
+import { deletionOf } from '../aspects/index.js'
 import {
   type ApiList,
   type ApiObject,
@@ -36,7 +37,6 @@ import {
 } from '../object/index.js'
 import type { ApiClient, ClientContext, ListOptions } from './api-client.js'
 import type { ApiRef, MetadataOnlyMode } from './api-protocol.js'
-import { deletionOf } from './causes.js'
 import { type Indexer, type Lister, ObjectStore } from './informer-cache.js'
 import { InformerRetries, isCausedByOutage } from './informer-retries.js'
 import { pageSize } from './pager.js'

@@ -35,7 +35,7 @@ const harmless: FaultStrength = { delayMs: 0, failShare: 0, rate: 1 }
 
 /** A slow link or disk multiplies a random delay, so its strength is not known. */
 function strengthOf(change: WorldChange): FaultStrength | undefined {
-  if (change.fault === 'skew') return harmless
+  if (change.fault === 'skew') return { ...harmless, offsetMs: change.byMs }
   if (change.fault === 'jump') return { ...harmless, delayMs: change.byMs }
   if (change.fault === 'drift') return { ...harmless, rate: change.rate }
   return 'share' in change ? { ...harmless, failShare: change.share } : undefined

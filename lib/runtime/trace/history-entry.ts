@@ -212,6 +212,8 @@ export interface FaultStrength {
   readonly failShare: number
   /** The speed of a clock. */
   readonly rate: number
+  /** How far a wall clock is ahead. */
+  readonly offsetMs?: number | undefined
 }
 
 /** A fault of the API has affected a request or a watch of an actor. */

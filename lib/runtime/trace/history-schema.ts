@@ -89,7 +89,7 @@ const entryChecks: Readonly<Record<HistoryEntry['type'], Check>> = {
     targets: isTexts,
     selectors: optional(isTexts),
     pods: optional(isTexts),
-    strength: optional(shape({ delayMs: isNumber, failShare: isNumber, rate: isNumber }))
+    strength: optional(shape({ delayMs: isNumber, failShare: isNumber, rate: isNumber, offsetMs: optional(isNumber) }))
   }),
   hit: shape({ id: isText, client: isText }),
   stall: shape({ client: isText, resource: isText, causes: isCauses }),

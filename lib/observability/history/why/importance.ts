@@ -5,7 +5,7 @@ import { findLastPodLoss } from './lost-pods.js'
 import { parseObjectName } from './names.js'
 
 const alwaysImportant = new Set(
-  'created deleted terminating owner spec replicas template suspended node restarts holder NoExecute unschedulable Progressing Complete Failed'
+  'created deleted terminating owner spec edits replicas template suspended node restarts holder NoExecute unschedulable Progressing Complete Failed'
     .split(' ')
     .concat(['MemoryPressure', 'DiskPressure', 'PIDPressure'])
 )
@@ -76,6 +76,9 @@ export function changesToExplain(history: History, object: string): Change[] {
 
 const isSpecChange = (write: Write): boolean => changes(write, 'spec', 'created') && !changes(write, 'annotations')
 
+const isSubstantial = (history: History, write: Write): boolean =>
+  write.entry.fields !== undefined || importantAspects(history, write).length > 0
+
 /** Returns all important writes to an object, and the decisions about it. */
 export const importantChanges = (history: History, object: string): Change[] =>
   history.changesOf(object).filter(change => !isWrite(change) || isImportant(history, change))
@@ -87,8 +90,10 @@ function ownChangesToExplain(history: History, object: string): Change[] {
     return deletion.filter(write => write === deletion[0] || !isSameRequest(write, deletion[0] as Write))
   const last = lineage.find(write => isImportant(history, write) && !followsRecovery(history, write))
   const decision = history.changesOf(object).findLast(change => !isWrite(change))
+  // A write that only changed labels or annotations does not outdate a decision.
+  const outdating = lineage.find(write => write.position <= (last?.position ?? -1) && isSubstantial(history, write))
   const isDecisionLater =
-    decision !== undefined && decision.position > (last ?? lineage.at(-1) ?? { position: -1 }).position
+    decision !== undefined && decision.position > (outdating ?? lineage.at(-1) ?? { position: -1 }).position
   const latest = isDecisionLater ? [decision] : []
   if (last === undefined) return latest.length > 0 ? latest : lineage.slice(0, 1)
   const specChange = last.entry.state?.spec === undefined ? undefined : lineage.find(isSpecChange)

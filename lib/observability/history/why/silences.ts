@@ -3,7 +3,14 @@
 import { formatDuration } from '../../../runtime/std/index.js'
 import type { SilenceCause } from '../../../runtime/trace/index.js'
 import { coverageOf, type FaultSpan, type Period, stops } from './fault-spans.js'
-import { blocksDisk, blocksMessages, delaysTimers, shortensTimeouts, strongest } from './fault-strength.js'
+import {
+  blocksDisk,
+  blocksMessages,
+  delaysTimers,
+  setsClockBack,
+  shortensTimeouts,
+  strongest
+} from './fault-strength.js'
 import { type Change, type Decision, type History, isWrite, type Recorded } from './history.js'
 import {
   actorOfRecord,
@@ -16,7 +23,7 @@ import {
   periodBefore,
   recordsIn
 } from './lookup.js'
-import { describeActor } from './names.js'
+import { actorOf, describeActor } from './names.js'
 
 /**
  * A silence is five heartbeats long. A shorter stop may have prevented none, so it counts only if nothing else explains
@@ -35,6 +42,8 @@ export function findSilence(source: CauseSource, cause: SilenceCause, effect: Re
   const lasting = faultsOf(stopping.filter(span => coverageOf(span, period) >= lastingCoverage))
   const found = lasting.concat(reportsOfSender(source, cause, period))
   if (found.length > 0) return found
+  const setbacks = clockSetbacks(history, cause, effect)
+  if (setbacks.length > 0) return faultsOf(setbacks)
   const wasRenewed = lease !== undefined && hasLaterRenewal(history, lease, effect)
   // The first brief stop ended the incarnation that led. Later ones struck its successors.
   if (!wasRenewed && stopping.length > 0) return faultsOf(stopping.slice(0, 1))
@@ -55,6 +64,13 @@ export function findSilence(source: CauseSource, cause: SilenceCause, effect: Re
   if (!wasRenewed) return describeGap(source, effect, `why ${sender} was silent for ${formatDuration(forMs)}`)
   const gap = describeGap(source, effect, `why ${describeActor(observer)} did not count that`)
   return `${sender} did renew its Lease. ${gap}`
+}
+
+/** A node's renewal counts only if its time is later than that of the one before. */
+function clockSetbacks(history: History, { address, forMs }: SilenceCause, effect: Recorded): FaultSpan[] {
+  if (actorOf(address) !== 'kubelet') return []
+  const period = periodBefore(effect, forMs)
+  return history.faults.during(period).filter(span => setsClockBack(span, address, period))
 }
 
 function periodOf(history: History, { forMs, lease }: SilenceCause, effect: Recorded): Period {

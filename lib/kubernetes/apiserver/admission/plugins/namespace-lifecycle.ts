@@ -5,7 +5,7 @@
 // the meantime.
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
-import { lastChangeOf } from '../../../client/index.js'
+import { lastChangeOf } from '../../../aspects/index.js'
 import { namespaceKind } from '../../../kinds/index.js'
 import { errors, type StatusError } from '../../../object/index.js'
 import { causedBy } from '../../history/rejection-causes.js'

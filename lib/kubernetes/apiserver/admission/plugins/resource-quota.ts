@@ -6,7 +6,7 @@
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { getOwn, setOwn } from '../../../../runtime/std/index.js'
-import { lastChangeOfNamed } from '../../../client/index.js'
+import { lastChangeOfNamed } from '../../../aspects/index.js'
 import { deviceClassKind, podKind, type ResourceQuota, resourceQuotaKind } from '../../../kinds/index.js'
 import { names } from '../../../names/index.js'
 import {

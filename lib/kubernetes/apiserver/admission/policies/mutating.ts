@@ -3,8 +3,8 @@
 // round, only the policies that request reinvocation are applied.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
+import { lastChangeOf } from '../../../aspects/index.js'
 import type { AdmissionVariables } from '../../../cel/index.js'
-import { lastChangeOf } from '../../../client/index.js'
 import {
   type MutatingAdmissionPolicyBinding,
   mutatingAdmissionPolicyBindingKind,

@@ -2,7 +2,7 @@
 // policy/validating/dispatcher.go).
 
 import type { Flow } from '../../../../runtime/actor/index.js'
-import { lastChangeOf, lastChangeOfNamed } from '../../../client/index.js'
+import { lastChangeOf, lastChangeOfNamed } from '../../../aspects/index.js'
 import type { ValidatingAdmissionPolicyBinding } from '../../../kinds/index.js'
 import type { StatusError } from '../../../object/index.js'
 import { causedBy } from '../../history/rejection-causes.js'

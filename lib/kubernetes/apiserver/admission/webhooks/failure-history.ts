@@ -1,7 +1,7 @@
 // Records in the cluster's history that a webhook could not be called, with the pod that was tried.
 
 import type { Cause } from '../../../../runtime/actor/index.js'
-import { lastChangeOf } from '../../../client/index.js'
+import { lastChangeOf } from '../../../aspects/index.js'
 import type { Webhook } from '../../../kinds/index.js'
 import { historyNameOf } from '../../../object/index.js'
 import type { ServerContext } from '../../context/actor-protocol.js'

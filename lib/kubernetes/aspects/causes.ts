@@ -6,7 +6,7 @@ import { type ApiObject, historyNameOf } from '../object/index.js'
 
 /**
  * Returns the write that last changed one of these aspects of the object, or else the one that created it.
- * `lib/kubernetes/aspects` defines the aspects.
+ * `values.ts` defines the aspects.
  */
 export const lastChangeOf = ({ metadata }: Pick<ApiObject, 'metadata'>, ...aspects: readonly string[]): Cause => ({
   type: 'state',
