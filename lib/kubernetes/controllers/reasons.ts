@@ -1,7 +1,7 @@
 // Helpers for the reasons and holds that controllers give to `kabuki why`.
 
 import type { Attribution } from '../../runtime/actor/index.js'
-import type { Resource } from '../client/index.js'
+import type { ApiError, Hold, Resource } from '../client/index.js'
 import { type ApiObject, apiVersionOf, type ObjectMeta } from '../object/index.js'
 
 /** The reason for a decision, and its causes. If the causes are not known, those of the queued key remain. */
@@ -21,3 +21,12 @@ export const objectOf = (resource: Resource, metadata: Pick<ObjectMeta, 'namespa
 /** Drops the generated name from a rejection, so that every attempt gives the same text. */
 export const withoutRejectedName = (message: string): string =>
   message.replace(/^\S+ "[^"]*" is (?:forbidden|invalid): /, '')
+
+/** What a reason needs to know about a failure. An `ApiError` has both fields. */
+export type Failure = Pick<ApiError, 'message' | 'causes'>
+
+/** `refusal` says what the component cannot do, as in `cannot create pods for {}`. */
+export const holdOfFailedRequest = (refusal: string, { message, causes }: Failure): Hold => ({
+  text: `${refusal}: ${withoutRejectedName(message)}`,
+  causes
+})

@@ -11,6 +11,7 @@ const kindsMax = 3
 export function holdOfNamespace({
   discoveryFailures,
   deletionFailures,
+  causes,
   remaining
 }: NamespaceContentReport): Hold | undefined {
   const clauses: string[] = []
@@ -24,5 +25,5 @@ export function holdOfNamespace({
   const waitsFor = remaining.flatMap(({ resource, objects }) =>
     objects.slice(-1).map(({ metadata }) => objectOf(resource, metadata))
   )
-  return { text: clauses.join(', and '), waitsFor }
+  return { text: clauses.join(', and '), waitsFor, ...(causes && { causes }) }
 }

@@ -6,7 +6,7 @@
 // checks all kinds once more.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type ApiResult, forEachPage, lastChangeOf, ok, resources } from '../../client/index.js'
+import { type ApiError, type ApiResult, forEachPage, lastChangeOf, ok, resources } from '../../client/index.js'
 import type { Namespace } from '../../kinds/index.js'
 import { type ApiObject, semanticEqual } from '../../object/index.js'
 import {
@@ -143,33 +143,35 @@ class NamespaceController {
     kinds: readonly DiscoveredResource[]
   ): Flow<Omit<NamespaceContentReport, 'discoveryFailures'>> {
     const results = yield* this.#scope.all(kinds.map(resource => this.#deleteKind(namespace, resource)))
+    const errors = results.filter(result => 'message' in result)
     return {
-      deletionFailures: results.filter(result => typeof result === 'string'),
-      remaining: results.filter(result => typeof result !== 'string').filter(({ objects }) => objects.length > 0)
+      deletionFailures: errors.map(({ message }) => message),
+      causes: errors[0]?.causes,
+      remaining: results.filter(result => 'objects' in result).filter(({ objects }) => objects.length > 0)
     }
   }
 
-  /** Deletes all objects of one kind in the namespace. Returns the objects that remain, or an error message. */
-  *#deleteKind(namespace: string, resource: DiscoveredResource): Flow<RemainingObjects | string> {
+  /** Deletes all objects of one kind in the namespace. Returns the objects that remain, or the error. */
+  *#deleteKind(namespace: string, resource: DiscoveredResource): Flow<RemainingObjects | ApiError> {
     const { client } = this.#scope
     const before = yield* this.#listMetadata(namespace, resource)
     if (!before.ok)
-      return before.error.code === 404 || before.error.code === 405 ? { resource, objects: [] } : before.error.message
+      return before.error.code === 404 || before.error.code === 405 ? { resource, objects: [] } : before.error
     if (before.value.length === 0) return { resource, objects: [] }
     const deletion = { propagationPolicy: 'Background' }
     if (resource.verbs.includes('deletecollection')) {
       const deleted = yield* forEachPage(page =>
         client.deleteCollection(resource, { namespace, heads: true, ...page }, deletion)
       )
-      if (!deleted.ok) return deleted.error.message
+      if (!deleted.ok) return deleted.error
     } else {
       for (const { metadata } of before.value) {
         const deleted = yield* client.delete(resource, metadata, deletion)
-        if (!deleted.ok && deleted.error.reason !== 'NotFound') return deleted.error.message
+        if (!deleted.ok && deleted.error.reason !== 'NotFound') return deleted.error
       }
     }
     const after = yield* this.#listMetadata(namespace, resource)
-    return after.ok ? { resource, objects: after.value } : after.error.message
+    return after.ok ? { resource, objects: after.value } : after.error
   }
 
   /** Lists the metadata of all objects of one kind. Annotations are dropped because they may be large. */

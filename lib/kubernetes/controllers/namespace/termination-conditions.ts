@@ -1,6 +1,7 @@
 // Pure functions that compute the conditions of a terminating namespace from the content that remains in it. The
 // conditions and messages match upstream.
 
+import type { Cause } from '../../../runtime/actor/index.js'
 import { type ApiObject, type Condition, findCondition, formatTime, parseTime } from '../../object/index.js'
 import type { DiscoveredResource } from '../discovery.js'
 
@@ -12,6 +13,8 @@ export interface RemainingObjects {
 export interface NamespaceContentReport {
   readonly discoveryFailures: readonly string[]
   readonly deletionFailures: readonly string[]
+  /** The causes of the first of the deletion failures. */
+  readonly causes?: readonly Cause[] | undefined
   readonly remaining: readonly RemainingObjects[]
 }
 

@@ -9,11 +9,10 @@ import { type ApiError, type EventRecorder, isNamespaceTerminating, resources } 
 import type { Pod, PodTemplateSpec } from '../../kinds/index.js'
 import { type ApiObject, controllerReference, type ObjectMeta, objectKey } from '../../object/index.js'
 import type { ControllerScope } from '../controller-framework.js'
-import type { Why } from '../reasons.js'
+import type { Failure, Why } from '../reasons.js'
 
-export interface PodControlFailure {
+export interface PodControlFailure extends Failure {
   readonly reason: 'FailedCreate' | 'FailedDelete'
-  readonly message: string
 }
 
 /** The number of pods that were created or deleted, and the first failure, if any. */
@@ -62,10 +61,11 @@ export class PodControl {
       started += size
       const errors = (yield* this.#scope.all(flows)).filter(error => error !== undefined)
       if (errors[0] === undefined) continue
+      const { message, causes = [] } = errors[0]
       const partialResult = { count: started - errors.length }
       return isNamespaceTerminating(errors[0])
         ? partialResult
-        : { ...partialResult, failure: { reason: 'FailedCreate', message: errors[0].message } }
+        : { ...partialResult, failure: { reason: 'FailedCreate', message, causes } }
     }
     return { count }
   }
@@ -79,7 +79,8 @@ export class PodControl {
     }
     const count = pods.length - errors.length
     if (errors[0] === undefined) return { count }
-    return { count, failure: { reason: 'FailedDelete', message: `unable to delete pods: ${errors[0].message}` } }
+    const { message, causes = [] } = errors[0]
+    return { count, failure: { reason: 'FailedDelete', message: `unable to delete pods: ${message}`, causes } }
   }
 
   *#createOne(owner: ApiObject, pod: NewPod, why: Why): Flow<ApiError | undefined> {

@@ -18,6 +18,7 @@ import {
   doneOrRetry,
   type ReconcileResult
 } from '../controller-framework.js'
+import { holdOfFailedRequest } from '../reasons.js'
 import { explainReclaim } from './storage-reasons.js'
 
 /**
@@ -110,7 +111,7 @@ class VolumeProvisioner {
         'ProvisioningFailed',
         `Error creating provisioned PV object for claim ${key}: ${created.error.message}`
       )
-      this.#scope.holds.set(claim, { text: `cannot create a volume for {}: ${created.error.message}` })
+      this.#scope.holds.set(claim, holdOfFailedRequest('cannot create a volume for {}', created.error))
       return 'retry'
     }
     this.#scope.holds.set(claim, undefined)
