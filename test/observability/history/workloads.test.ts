@@ -331,7 +331,11 @@ t.test('an autoscaler gives its metric, its limit and its lack of metrics', asyn
   cluster.wait(3)
   t.strictSame(cluster.steps('deployment/web'), [
     'You created HorizontalPodAutoscaler web.',
-    'horizontal-pod-autoscaler scaled the Deployment from 1 to 2, because cpu was at 200% with a target of 50%, which asked for 4 replicas.'
+    'horizontal-pod-autoscaler scaled the Deployment from 1 to 2, because cpu was at 200% with a target of 50%, which asked for 4 replicas, but its maxReplicas was 2.'
+  ])
+  t.strictSame(cluster.steps('hpa/web'), [
+    'You created the HorizontalPodAutoscaler.',
+    'horizontal-pod-autoscaler scaled Deployment web from 1 to 2, because cpu was at 200% with a target of 50%, which asked for 4 replicas, but its maxReplicas was 2.'
   ])
   t.strictSame(cluster.waits('hpa/web'), [
     'horizontal-pod-autoscaler keeps Deployment web at its maxReplicas, although the metrics ask for more.'

@@ -2,12 +2,13 @@
 // seconds of cluster time. This file makes the API calls. The calculations are in `replica-calculator.ts` and
 // `scaling-behavior.ts`.
 
-import type { Flow } from '../../../runtime/actor/index.js'
-import { type EventRecorder, indexers, type Resource, resources } from '../../client/index.js'
+import type { Cause, Flow } from '../../../runtime/actor/index.js'
+import { type EventRecorder, indexers, lastChangeOf, type Resource, resources } from '../../client/index.js'
 import type { HorizontalPodAutoscaler, MetricStatus, Pod, Scale, ScaleTarget } from '../../kinds/index.js'
 import {
   type Condition,
   formatTime,
+  historyNameOf,
   isConditionTrue,
   matchesLabels,
   milliValue,
@@ -19,7 +20,14 @@ import {
   setCondition
 } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
-import { describeMetric, explainRescale, holdOfAutoscaler } from './autoscaler-reasons.js'
+import type { Failure } from '../reasons.js'
+import {
+  describeTarget,
+  explainRescale,
+  holdOfAutoscaler,
+  holdOfFailedSync,
+  type Recommendation
+} from './autoscaler-reasons.js'
 import { formatMetricFailure, metricFailureReason } from './format-metric-names-and-errors.js'
 import { computeReplicasForMetric, type MetricContext } from './propose-replicas-from-metrics.js'
 import { MetricError, type Tolerance } from './replica-calculator.js'
@@ -50,13 +58,11 @@ interface TargetScale {
 interface DesiredSize {
   readonly replicas: number
   readonly reason: string // The reason as upstream words it in events.
-  readonly proposal?: HighestProposal & { readonly stabilized: number }
+  readonly recommendation?: Recommendation
 }
 
-interface HighestProposal {
-  readonly replicas: number
+interface HighestProposal extends Omit<Recommendation, 'stabilized'> {
   readonly name: string
-  readonly description: string
 }
 
 /** Collects the status fields that one sync will write, apart from the replica counts. */
@@ -64,6 +70,8 @@ class StatusDraft {
   conditions: readonly Condition[]
   metrics: readonly MetricStatus[]
   observedGeneration: number | undefined
+  /** What has stopped this sync. The conditions cannot say that, because some are left over from earlier syncs. */
+  failure: Failure | undefined
   readonly #nowMs: number
 
   constructor({ status }: HorizontalPodAutoscaler, nowMs: number) {
@@ -85,6 +93,11 @@ class StatusDraft {
       { type, status: isTrue ? 'True' : 'False', reason, message },
       this.#nowMs
     )
+  }
+
+  fail(type: 'AbleToScale' | 'ScalingActive', reason: string, message: string, causes: readonly Cause[] = []): void {
+    this.setCondition(type, false, reason, message)
+    this.failure = { message, causes }
   }
 }
 
@@ -123,14 +136,15 @@ class AutoscalerController {
     this.#scope.addPeriodic(this.#queue, key, syncPeriodMs, 'cluster')
     const draft = new StatusDraft(autoscaler, this.#scope.ctx.clusterMs)
     const target = yield* this.#getScale(autoscaler)
-    if (typeof target === 'string') {
-      this.#recorder.event(autoscaler, 'Warning', 'FailedGetScale', target)
-      draft.setCondition(
+    if ('message' in target) {
+      this.#recorder.event(autoscaler, 'Warning', 'FailedGetScale', target.message)
+      draft.fail(
         'AbleToScale',
-        false,
         'FailedGetScale',
-        `the HPA controller was unable to get the target's current scale: ${target}`
+        `the HPA controller was unable to get the target's current scale: ${target.message}`,
+        target.causes
       )
+      this.#publishHold(autoscaler, draft, undefined)
       yield* this.#updateStatus(autoscaler, draft, autoscaler.status?.currentReplicas ?? 0, undefined)
       return 'done'
     }
@@ -153,13 +167,24 @@ class AutoscalerController {
     }
     const desired = yield* this.#computeDesiredReplicas(key, autoscaler, target.scale, draft)
     if (desired === undefined || desired.replicas === current) {
+      this.#publishHold(autoscaler, draft, desired)
       yield* this.#updateStatus(autoscaler, draft, current, desired?.replicas)
       return 'done'
     }
-    const why = explainRescale(autoscaler, target.scale, desired.replicas, desired.proposal)
+    const why = explainRescale(autoscaler, target.scale, desired.replicas, desired.recommendation)
     const isScaled = yield* this.#scope.because(why, this.#rescale(key, autoscaler, target, desired, draft))
+    const action = `scaled ${describeTarget(autoscaler)} from ${current} to ${desired.replicas}`
+    if (isScaled) this.#scope.ctx.recordDecision(historyNameOf(autoscaler), action, why)
+    this.#publishHold(autoscaler, draft, desired)
     yield* this.#updateStatus(autoscaler, draft, current, isScaled ? desired.replicas : undefined, isScaled)
     return 'done'
+  }
+
+  #publishHold(autoscaler: HorizontalPodAutoscaler, { failure }: StatusDraft, desired: DesiredSize | undefined): void {
+    const { holds } = this.#scope
+    if (failure !== undefined) holds.set(autoscaler, holdOfFailedSync(autoscaler, failure))
+    else if (desired?.recommendation === undefined) holds.set(autoscaler, undefined)
+    else holds.set(autoscaler, holdOfAutoscaler(autoscaler, desired.replicas, desired.recommendation))
   }
 
   /** Returns the desired replica count and the reason for it, or undefined if the count cannot be computed. */
@@ -172,11 +197,11 @@ class AutoscalerController {
     const { minReplicas = 1, maxReplicas } = autoscaler.spec
     const current = scale.spec?.replicas ?? 0
     if (current === 0 && !this.#canScaleFromZero(autoscaler)) {
-      draft.setCondition(
+      draft.fail(
         'ScalingActive',
-        false,
         'ScalingDisabled',
-        'scaling is disabled since the replica count of the target is zero'
+        'scaling is disabled since the replica count of the target is zero',
+        [lastChangeOf(scale, 'replicas')]
       )
       return { replicas: 0, reason: '' }
     }
@@ -199,7 +224,7 @@ class AutoscalerController {
     return {
       replicas: Math.max(replicas, minReplicas),
       reason: proposal.replicas > current ? `${proposal.name} above target` : fallbackReason,
-      proposal: { ...proposal, stabilized }
+      recommendation: { ...proposal, stabilized }
     }
   }
 
@@ -243,30 +268,29 @@ class AutoscalerController {
     const target = this.#buildMetricContext(key, autoscaler, scale, draft)
     if (target === undefined) return undefined
     let highest: HighestProposal | undefined
-    const failures: { reason: string; message: string; eventMessage: string }[] = []
+    const failures: { reason: string; error: MetricError; eventMessage: string }[] = []
     const statuses: MetricStatus[] = []
     for (const metric of metrics) {
       try {
         const proposal = yield* computeReplicasForMetric(this.#scope.client, target, metric)
         statuses.push(proposal.status)
-        if (highest === undefined || proposal.replicas > highest.replicas)
-          highest = { ...proposal, description: describeMetric(metric, proposal.status) }
+        if (highest === undefined || proposal.replicas > highest.replicas) highest = { ...proposal, metric }
       } catch (error) {
         if (!(error instanceof MetricError)) throw error
         const reason = metricFailureReason(metric)
         this.#recorder.event(autoscaler, 'Warning', reason, error.message)
-        failures.push({ reason, message: error.message, eventMessage: formatMetricFailure(metric, error.message) })
+        failures.push({ reason, error, eventMessage: formatMetricFailure(metric, error.message) })
         statuses.push({ type: '' })
       }
     }
     draft.metrics = statuses
     const [first] = failures
     if (first !== undefined && (highest === undefined || highest.replicas < replicas)) {
-      draft.setCondition(
+      draft.fail(
         'ScalingActive',
-        false,
         first.reason,
-        `the HPA was unable to compute the replica count: ${first.message}`
+        `the HPA was unable to compute the replica count: ${first.error.message}`,
+        first.error.causes
       )
       const message = `invalid metrics (${failures.length} invalid out of ${metrics.length}), first error is: ${first.eventMessage}`
       this.#recorder.event(autoscaler, 'Warning', 'FailedComputeMetricsReplicas', message)
@@ -293,7 +317,7 @@ class AutoscalerController {
     const fail = (event: string, reason: string, message: string, conditionMessage = message): undefined => {
       for (const eventReason of [event, 'FailedComputeMetricsReplicas'])
         this.#recorder.event(autoscaler, 'Warning', eventReason, message)
-      draft.setCondition('ScalingActive', false, reason, conditionMessage)
+      draft.fail('ScalingActive', reason, conditionMessage)
     }
     if (selector === '') {
       return fail(
@@ -341,17 +365,17 @@ class AutoscalerController {
 
   // Reading and updating the scale target ------------------------------------------------------------
 
-  /** Returns the target's resource and its current scale, or an error message. */
-  *#getScale({ metadata, spec }: HorizontalPodAutoscaler): Flow<TargetScale | string> {
+  /** Returns the target's resource and its current scale, or the failure. */
+  *#getScale({ metadata, spec }: HorizontalPodAutoscaler): Flow<TargetScale | Failure> {
     const { apiVersion = 'v1', kind, name }: ScaleTarget = spec.scaleTargetRef
     const resource = yield* this.#scope.kinds.findInGroup(apiVersion, kind)
     if (resource === undefined)
-      return `no matches for kind "${kind}" in group "${apiVersion.split('/').slice(0, -1).join('')}"`
+      return { message: `no matches for kind "${kind}" in group "${apiVersion.split('/').slice(0, -1).join('')}"` }
     const targetRef = { namespace: metadata.namespace, name }
     // The cast is safe because only the `scale` subresource is read and written.
     const scaleResource = resource as Resource<Scale>
     const found = yield* this.#scope.client.get(scaleResource, targetRef, { subresource: 'scale' })
-    return found.ok ? { resource: scaleResource, scale: found.value } : found.error.message
+    return found.ok ? { resource: scaleResource, scale: found.value } : found.error
   }
 
   *#rescale(
@@ -371,18 +395,18 @@ class AutoscalerController {
       if (latest.ok) result = yield* write(latest.value)
     }
     if (!result.ok) {
-      const { message } = result.error
+      const { message, causes } = result.error
       this.#recorder.event(
         autoscaler,
         'Warning',
         'FailedRescale',
         `New size: ${replicas}; reason: ${reason}; error: ${message}`
       )
-      draft.setCondition(
+      draft.fail(
         'AbleToScale',
-        false,
         'FailedUpdateScale',
-        `the HPA controller was unable to update the target scale: ${message}`
+        `the HPA controller was unable to update the target scale: ${message}`,
+        causes
       )
       return false
     }
@@ -422,7 +446,6 @@ class AutoscalerController {
       ...(draft.observedGeneration === undefined ? {} : { observedGeneration: draft.observedGeneration }),
       conditions: [...draft.conditions]
     }
-    this.#scope.holds.set(autoscaler, holdOfAutoscaler(autoscaler, draft.conditions))
     if (semanticEqual(status, autoscaler.status)) return
     const result = yield* this.#scope.client.updateStatus(resources.horizontalPodAutoscalers, { ...autoscaler, status })
     if (!result.ok && result.error.reason !== 'NotFound') this.#queue.addRateLimited(objectKey(autoscaler.metadata))

@@ -55,6 +55,7 @@ export interface MetricProposal {
   readonly replicas: number
   readonly name: string // The metric's name as it appears in events.
   readonly status: MetricStatus
+  readonly podCount?: number | undefined
 }
 
 export function* computeReplicasForMetric(
@@ -117,7 +118,10 @@ function* evaluateResourceMetric(
       )
   } catch (error) {
     if (!(error instanceof MetricError)) throw error
-    throw new MetricError(`failed to get ${name} ${isAverageValue ? 'usage' : 'utilization'}: ${error.message}`)
+    throw new MetricError(
+      `failed to get ${name} ${isAverageValue ? 'usage' : 'utilization'}: ${error.message}`,
+      error.causes
+    )
   }
   // Memory is formatted with binary suffixes, as in the metrics API.
   const averageValue = formatQuantity(fromMilli(proposal.milli, name === 'memory' ? 'BinarySI' : 'DecimalSI'))
@@ -125,6 +129,7 @@ function* evaluateResourceMetric(
   const sourceName = container === undefined ? 'resource' : 'container resource'
   return {
     replicas: proposal.replicas,
+    podCount: proposal.podCount,
     name: isAverageValue ? `${name} resource` : `${name} ${sourceName} utilization (percentage of request)`,
     status:
       container === undefined
@@ -144,7 +149,8 @@ function* fetchResourceSamples(
   const errorPrefix = `unable to get metrics for resource ${resource}`
   if (!response.ok)
     throw new MetricError(
-      `${errorPrefix}: unable to fetch metrics from resource metrics API: ${formatApiError(response.error, 'pods.metrics.k8s.io')}`
+      `${errorPrefix}: unable to fetch metrics from resource metrics API: ${formatApiError(response.error, 'pods.metrics.k8s.io')}`,
+      response.error.causes
     )
   const { items = [] } = response.value
   if (items.length === 0) throw new MetricError(`${errorPrefix}: no metrics returned from resource metrics API`)
@@ -210,7 +216,10 @@ function* fetchCustomMetric(
   const fullPath = `/apis/${customGroup}/${version}/namespaces/${namespaceOf(target)}/${path}/${encodeURIComponent(name)}${query}`
   const response = yield* client.call<MetricValues>('GET', fullPath)
   if (!response.ok)
-    throw new MetricError(`${errorPrefix}: ${formatApiError(response.error, `${path.split('/')[0]}.${customGroup}`)}`)
+    throw new MetricError(
+      `${errorPrefix}: ${formatApiError(response.error, `${path.split('/')[0]}.${customGroup}`)}`,
+      response.error.causes
+    )
   return response.value
 }
 
@@ -233,9 +242,12 @@ function* evaluatePodsMetric(
     ])
   )
   const targetMilli = milliValue(quantity(metric?.target.averageValue ?? '0'))
-  const { replicas, milli } = replicasForAverageValue({ ...target, current: target.replicas, samples }, targetMilli)
+  const { replicas, milli, podCount } = replicasForAverageValue(
+    { ...target, current: target.replicas, samples },
+    targetMilli
+  )
   const status = { metric: metric?.metric ?? { name }, current: { averageValue: formatMilli(milli) } }
-  return { replicas, name: `pods metric ${name}`, status: { type, pods: status } }
+  return { replicas, podCount, name: `pods metric ${name}`, status: { type, pods: status } }
 }
 
 function* evaluateObjectMetric(
@@ -266,7 +278,7 @@ function* evaluateObjectMetric(
     source.target.averageValue === undefined
       ? `${describedObject.kind} metric ${metric.name}`
       : formatExternalMetricName(metric)
-  return { replicas: proposal.replicas, name, status: { type, object: status } }
+  return { replicas: proposal.replicas, podCount: proposal.podCount, name, status: { type, object: status } }
 }
 
 /** The path of an object's metrics, relative to its namespace. */
@@ -300,7 +312,8 @@ function* evaluateExternalMetric(
   const errorPrefix = `unable to get external metric ${namespaceOf(target)}/${name}/${formatSelectorAsGo(selector)}`
   if (!response.ok) {
     throw new MetricError(
-      `${errorPrefix}: unable to fetch metrics from external metrics API: ${formatApiError(response.error, `${name}.external.metrics.k8s.io`)}`
+      `${errorPrefix}: unable to fetch metrics from external metrics API: ${formatApiError(response.error, `${name}.external.metrics.k8s.io`)}`,
+      response.error.causes
     )
   }
   const { items = [] } = response.value
@@ -309,6 +322,7 @@ function* evaluateExternalMetric(
   const { proposal, current } = proposeFromSingleValue(target, total, source.target)
   return {
     replicas: proposal.replicas,
+    podCount: proposal.podCount,
     name: formatExternalMetricName(source.metric),
     status: { type, external: { metric: source.metric, current } }
   }
@@ -341,7 +355,7 @@ function* withErrorPrefix<V>(prefix: string, flow: Flow<V>, separator = ': '): F
   try {
     return yield* flow
   } catch (error) {
-    throw error instanceof MetricError ? new MetricError(`${prefix}${separator}${error.message}`) : error
+    throw error instanceof MetricError ? new MetricError(`${prefix}${separator}${error.message}`, error.causes) : error
   }
 }
 

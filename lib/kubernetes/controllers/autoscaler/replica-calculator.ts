@@ -4,6 +4,7 @@
 // Pods that have no metrics or are not ready never cause scaling. They are given values that pull the result towards
 // the current replica count.
 
+import type { Cause } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
 import type { Gates } from '../../feature-gates/index.js'
 import type { Pod } from '../../kinds/index.js'
@@ -28,10 +29,20 @@ export interface ReplicaProposal {
   readonly replicas: number
   readonly milli: number // The measured value, which is either a per-pod average or a total.
   readonly percent?: number // Percentage of the pods' requests.
+  /** The number of pods on which the result rests, if it depends on that. */
+  readonly podCount?: number
 }
 
 /** Thrown when no replica count can be calculated from a metric. */
-export class MetricError extends Error {}
+export class MetricError extends Error {
+  /** The causes of the request that failed, if one did. */
+  readonly causes: readonly Cause[]
+
+  constructor(message: string, causes: readonly Cause[] = []) {
+    super(message)
+    this.causes = causes
+  }
+}
 
 // Upstream's default for `--horizontal-pod-autoscaler-cpu-initialization-period`.
 const cpuInitializationPeriodMs = 300_000
@@ -99,6 +110,7 @@ function proposeReplicas(
   const toProposal = (replicas: number): ReplicaProposal => ({
     replicas,
     milli,
+    podCount: ready,
     ...(percent === undefined ? {} : { percent })
   })
   const isScaleUp = initial.ratio > 1
@@ -160,10 +172,8 @@ export function replicasForTotalValue(
     throw new MetricError(
       'unable to calculate ready pods: no pods returned by selector while calculating replica count'
     )
-  return {
-    replicas: Math.ceil(ratio * pods.filter(pod => pod.status?.phase === 'Running' && isPodReady(pod)).length),
-    milli
-  }
+  const podCount = pods.filter(pod => pod.status?.phase === 'Running' && isPodReady(pod)).length
+  return { replicas: Math.ceil(ratio * podCount), milli, podCount }
 }
 
 /**
@@ -178,7 +188,8 @@ export function replicasForPerPodTarget(
   const isTolerated = isWithinTolerance(milli / (targetMilli * current), tolerance)
   return {
     replicas: isTolerated ? current : Math.ceil(milli / targetMilli),
-    milli: current === 0 ? milli : Math.ceil(milli / current)
+    milli: current === 0 ? milli : Math.ceil(milli / current),
+    podCount: current
   }
 }
 

@@ -3,6 +3,10 @@
 import t from 'tap'
 import type { ApiClient } from '../../../../lib/kubernetes/client/index.js'
 import { type ApiResult, failed, ok, statusError } from '../../../../lib/kubernetes/client/result.js'
+import {
+  explainRescale,
+  holdOfAutoscaler
+} from '../../../../lib/kubernetes/controllers/autoscaler/autoscaler-reasons.js'
 import { formatMetricFailure } from '../../../../lib/kubernetes/controllers/autoscaler/format-metric-names-and-errors.js'
 import {
   computeReplicasForMetric,
@@ -417,4 +421,68 @@ t.test('the autoscaler reports the expected name or error message for each type 
     }
     t.equal(actual, want)
   }
+})
+
+const cpuAt = (percent: number, replicas: number, stabilized = replicas, podCount?: number) => ({
+  metric: { type: 'Resource', resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization: 50 } } },
+  status: { type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: percent } } },
+  replicas,
+  stabilized,
+  podCount
+})
+
+t.test('the reason for scaling has every rule that changed the count of the metric', async t => {
+  const table = [
+    [2, 4, cpuAt(100, 4), 'cpu was at 100% with a target of 50%'],
+    [10, 4, cpuAt(100, 4, 4, 2), 'cpu was at 100% with a target of 50%, counting 2 pods'],
+    [
+      2,
+      4,
+      cpuAt(250, 10),
+      'cpu was at 250% with a target of 50%, which asked for 10 replicas, but its rate limit allowed no larger step'
+    ],
+    [
+      15,
+      20,
+      cpuAt(100, 30),
+      'cpu was at 100% with a target of 50%, which asked for 30 replicas, but its maxReplicas was 20'
+    ],
+    [5, 2, cpuAt(5, 1), 'cpu was at 5% with a target of 50%, which asked for 1 replica, but its minReplicas was 2'],
+    [
+      0,
+      2,
+      cpuAt(0, 0),
+      'its minReplicas was 2, although cpu was at 0% with a target of 50%, which asked for 0 replicas'
+    ],
+    [
+      8,
+      6,
+      cpuAt(25, 4, 6),
+      'cpu was at 25% with a target of 50%, which asked for 4 replicas, but its stabilization window had an earlier recommendation of 6 replicas'
+    ],
+    [30, 20, undefined, 'HorizontalPodAutoscaler h had a maxReplicas of 20']
+  ] as const
+  for (const [current, replicas, recommendation, want] of table) {
+    const scale = { apiVersion: 'autoscaling/v1', kind: 'Scale', metadata: {}, spec: { replicas: current } }
+    t.equal(explainRescale(autoscaler(), scale, replicas, recommendation).reason, want)
+  }
+  t.equal(replicasForAverageValue({ ...parseInput('a100 b100'), current: 10 }, 50).podCount, 2)
+})
+
+t.test('an autoscaler that does not scale names the rule that holds it back', async t => {
+  const table = [
+    [undefined, 4, cpuAt(52, 4), 'keeps D d at 4 replicas, which is what cpu asks for with a target of 50%'],
+    [undefined, 20, cpuAt(100, 40), 'keeps D d at its maxReplicas, although the metrics ask for more'],
+    [undefined, 20, cpuAt(5, 2, 40), 'does not scale D d down until its stabilization window has passed'],
+    [undefined, 2, cpuAt(5, 1, 2), 'keeps D d at its minReplicas, although the metrics ask for fewer'],
+    [undefined, 4, cpuAt(250, 10), 'scales D d up in steps, because of its rate limit'],
+    [
+      { scaleDown: { selectPolicy: 'Disabled' } },
+      8,
+      cpuAt(25, 4),
+      'does not scale D d down, because the selectPolicy for that is Disabled'
+    ]
+  ] as const
+  for (const [behavior, replicas, recommendation, want] of table)
+    t.equal(holdOfAutoscaler(autoscaler(behavior), replicas, recommendation).text, want)
 })
