@@ -46,10 +46,10 @@ export const controllerManagerOf = (
   // the declared ports when it starts this actor.
   ports: [cryptoPort],
   init(ctx, args) {
-    const { apiservers, options } = args
+    const { apiservers } = args
     const selection = selectControllers(args.controllers ?? ['*'])
-    const controllers = new LeaderElectedControllers(ctx, args, selection, (address, name, spawnOptions) =>
-      ctx.spawn(address, child, { name, apiservers, manager: ctx.self, ...(options && { options }) }, spawnOptions)
+    const controllers = new LeaderElectedControllers(ctx, args, selection, (address, { name, options }, placement) =>
+      ctx.spawn(address, child, { name, apiservers, manager: ctx.self, options }, placement)
     )
     controllers.start()
     return controllers

@@ -23,7 +23,11 @@ export interface ControllerManagerConfig extends CandidateStart {
   readonly election?: ElectionTiming
 }
 
-type SpawnController = (address: string, name: string, options: { readonly thread: string } | undefined) => void
+type SpawnController = (
+  address: string,
+  args: { readonly name: string; readonly options: Partial<ControllerOptions> },
+  placement: { readonly thread: string } | undefined
+) => void
 
 export class LeaderElectedControllers {
   readonly #ctx: Context<unknown>
@@ -35,6 +39,7 @@ export class LeaderElectedControllers {
   readonly #elector: LeaderElector
   /** The identity of the leader, if the leader runs in another kabuki process. */
   #remoteLeader: string | undefined
+  #leadingSinceMs = 0
 
   constructor(
     ctx: Context<unknown>,
@@ -55,7 +60,12 @@ export class LeaderElectedControllers {
     this.#supervisor = new ControllerSupervisor(ctx, config.keptDown ?? [], {
       mayRun: definition => this.#mayRun(definition),
       spawn: (address, definition) => {
-        spawn(address, definition.name, this.#hasThreadPerController ? { thread: address } : undefined)
+        const options = { ...config.options, leadingSinceMs: this.#leadingSinceMs }
+        spawn(
+          address,
+          { name: definition.name, options },
+          this.#hasThreadPerController ? { thread: address } : undefined
+        )
         this.#publishStatus()
         for (const dependency of enabled.dependenciesOf(definition)) this.#startEagerly(dependency)
       }
@@ -149,6 +159,7 @@ export class LeaderElectedControllers {
 
   #handleStartedLeading(isFailover: boolean): void {
     this.#ctx.log('started leading')
+    this.#leadingSinceMs = this.#ctx.clusterMs
     this.#publishStatus()
     this.#lazyStart.start(isFailover)
   }

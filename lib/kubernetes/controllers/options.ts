@@ -52,6 +52,8 @@ export interface ControllerOptions {
    * load balancers.
    */
   readonly balancerPrefixes: readonly string[]
+  /** When the controller manager took its Lease, on the cluster's clock. The manager sets this for each controller. */
+  readonly leadingSinceMs?: number
 }
 
 export const controllerDefaults: ControllerOptions = {

@@ -15,9 +15,18 @@ import {
 } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { isJobFinished } from '../job/classify-and-count-pods.js'
-import { withoutRejectedName } from '../reasons.js'
-import { buildJob, jobsOverHistoryLimit, planCronJob } from './cron-plan.js'
-import { explainHistoryLimit, explainReplacement, explainRun, holdOfCronJob } from './cron-reasons.js'
+import type { Failure } from '../reasons.js'
+import { buildJob, jobName, jobsOverHistoryLimit, planCronJob } from './cron-plan.js'
+import {
+  explainHistoryLimit,
+  explainReplacement,
+  explainRun,
+  type Refusal,
+  refusalOfActiveJob,
+  refusalOfFailure,
+  refusalOfPlan
+} from './cron-reasons.js'
+import { RunLog } from './missed-runs.js'
 
 export const cronJobController: ControllerDefinition = {
   name: 'cronjob-controller',
@@ -28,12 +37,19 @@ export const cronJobController: ControllerDefinition = {
 
 type CronJobStatus = NonNullable<CronJob['status']>
 
+/** The result of a step towards a new run. Without a status, the sync must be retried. */
+interface StepResult {
+  readonly status: CronJobStatus | undefined
+  readonly refusal?: Refusal
+}
+
 class CronJobController {
   readonly #scope: ControllerScope
   readonly #recorder: EventRecorder
   readonly #queue
   readonly #cronJobs
   readonly #jobs
+  readonly #runLogs = new Map<string | undefined, RunLog>() // Keyed by the CronJob's UID.
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
@@ -48,6 +64,7 @@ class CronJobController {
         hasSameSchedule(old, cronJob) ? enqueue(cronJob) : this.#handleScheduleChange(cronJob),
       delete: enqueue
     })
+    this.#cronJobs.addHandler({ delete: ({ metadata }) => void this.#runLogs.delete(metadata.uid) })
     scope.endHoldsOnDeletion(this.#cronJobs)
     const enqueueOwner = (job: Job): void => {
       const controller = controllerOf(job)
@@ -65,45 +82,55 @@ class CronJobController {
    * lies in the past.
    */
   #handleScheduleChange(cronJob: CronJob): void {
+    this.#runLogOf(cronJob).settle(this.#scope.ctx.clusterMs)
     const { nextSyncMs } = planCronJob(cronJob, this.#scope.ctx.clusterMs)
     if (nextSyncMs === undefined) this.#queue.add(objectKey(cronJob.metadata))
     else this.#queue.addAfter(objectKey(cronJob.metadata), nextSyncMs - this.#scope.ctx.clusterMs, 'cluster')
   }
 
+  #runLogOf({ metadata }: CronJob): RunLog {
+    const runLog =
+      this.#runLogs.get(metadata.uid) ?? new RunLog(this.#scope.ctx, this.#scope.options.leadingSinceMs ?? 0)
+    this.#runLogs.set(metadata.uid, runLog)
+    return runLog
+  }
+
   *#reconcile(key: string): Flow<ReconcileResult> {
     const cronJob = this.#cronJobs.store.get(key)
     if (cronJob === undefined) return 'done'
+    const runLog = this.#runLogOf(cronJob)
     const jobs = this.#jobs.store.byIndex('controller', cronJob.metadata.uid ?? '')
     for (const job of jobsOverHistoryLimit(cronJob, jobs))
       yield* this.#scope.because(explainHistoryLimit(cronJob, job, jobs), this.#deleteJob(cronJob, job))
     const observedStatus = yield* this.#observeJobs(cronJob, jobs)
     if (observedStatus === undefined) return 'retry'
-    const { startMs, nextSyncMs, notes } = planCronJob(
-      { ...cronJob, status: observedStatus },
-      this.#scope.ctx.clusterMs
-    )
+    const observed = { ...cronJob, status: observedStatus }
+    const nowMs = this.#scope.ctx.clusterMs
+    const { startMs, nextSyncMs, notes, missed } = planCronJob(observed, nowMs, runLog.settledMs)
     for (const { type, reason, message } of notes) this.#recorder.event(cronJob, type, reason, message)
-    // A failure to create the Job replaces this hold, so it is not ended before each attempt.
-    if (startMs === undefined)
-      this.#scope.holds.set(cronJob, holdOfCronJob({ ...cronJob, status: observedStatus }, notes))
-    if (nextSyncMs !== undefined)
-      this.#scope.addPeriodic(this.#queue, key, nextSyncMs - this.#scope.ctx.clusterMs, 'cluster')
+    // An earlier controller may have created a Job without recording it in the status.
+    if (missed !== undefined && !jobs.some(({ metadata }) => metadata.name === jobName(cronJob, missed.lastMs)))
+      runLog.recordMissed(cronJob, missed, refusalOfActiveJob(observed, jobs)?.obstacle)
+    if (nextSyncMs !== undefined) this.#scope.addPeriodic(this.#queue, key, nextSyncMs - nowMs, 'cluster')
     // The status records finished and deleted Jobs even if the new Job cannot be created.
     const shouldReplace = startMs !== undefined && cronJob.spec.concurrencyPolicy === 'Replace'
-    const statusBeforeStart = shouldReplace
+    const replacement = shouldReplace
       ? yield* this.#scope.because(
           explainReplacement(cronJob, startMs),
           this.#deleteActiveJobs(cronJob, observedStatus)
         )
-      : observedStatus
-    const isBlocked = shouldReplace && (statusBeforeStart.active ?? []).length > 0
-    const status =
-      startMs === undefined || isBlocked
-        ? statusBeforeStart
-        : yield* this.#startJob(cronJob, statusBeforeStart, startMs)
-    return (yield* this.#updateStatus(cronJob, status ?? statusBeforeStart)) && status !== undefined && !isBlocked
-      ? 'done'
-      : 'retry'
+      : undefined
+    const statusBeforeStart = replacement?.status ?? observedStatus
+    const isBlocked = replacement?.refusal !== undefined
+    const start =
+      startMs === undefined || isBlocked ? undefined : yield* this.#startJob(cronJob, statusBeforeStart, startMs)
+    const refusal = replacement?.refusal ?? start?.refusal ?? refusalOfPlan(observed, notes, jobs)
+    this.#scope.holds.set(cronJob, refusal?.hold)
+    runLog.synced(nowMs, refusal?.obstacle)
+    if (startMs !== undefined && refusal === undefined) runLog.settle(startMs)
+    const isUpdated = yield* this.#updateStatus(cronJob, start?.status ?? statusBeforeStart)
+    const hasFailed = isBlocked || (start !== undefined && start.status === undefined)
+    return isUpdated && !hasFailed ? 'done' : 'retry'
   }
 
   /** Returns the CronJob's status with `active` and `lastSuccessfulTime` updated from the current state of its Jobs. */
@@ -147,29 +174,30 @@ class CronJobController {
   /**
    * Deletes the active Jobs, stopping at the first failure. The returned status lists the Jobs that were not deleted.
    */
-  *#deleteActiveJobs(cronJob: CronJob, { active = [], ...status }: CronJobStatus): Flow<CronJobStatus> {
+  *#deleteActiveJobs(cronJob: CronJob, { active = [], ...status }: CronJobStatus): Flow<StepResult> {
     for (const [index, reference] of active.entries()) {
       const found = yield* this.#scope.client.get(resources.jobs, reference)
-      if (found.ok ? yield* this.#deleteJob(cronJob, found.value) : found.error.reason === 'NotFound') continue
+      if (!found.ok && found.error.reason === 'NotFound') continue
       if (!found.ok) this.#recorder.event(cronJob, 'Warning', 'FailedGet', `Get job: ${found.error.message}`)
-      return { ...status, active: active.slice(index) }
+      const failure = found.ok ? yield* this.#deleteJob(cronJob, found.value) : found.error
+      if (failure === undefined) continue
+      const refusal = refusalOfFailure('replace the active Job of', failure)
+      return { status: { ...status, active: active.slice(index) }, refusal }
     }
-    return status
+    return { status }
   }
 
   /**
    * Creates the Job and returns the status that includes it. The status is unchanged if the namespace is terminating or
-   * an unrelated Job has the same name. Returns undefined if the caller should retry.
+   * an unrelated Job has the same name.
    */
-  *#startJob(cronJob: CronJob, status: CronJobStatus, startMs: number): Flow<CronJobStatus | undefined> {
+  *#startJob(cronJob: CronJob, status: CronJobStatus, startMs: number): Flow<StepResult> {
     const desired = buildJob(cronJob, startMs)
     const created = yield* this.#scope.because(
       explainRun(cronJob, startMs),
       this.#scope.client.create(resources.jobs, desired)
     )
-    const error =
-      created.ok || created.error.reason === 'AlreadyExists' ? undefined : withoutRejectedName(created.error.message)
-    this.#scope.holds.set(cronJob, error === undefined ? undefined : { text: `cannot create a Job for {}: ${error}` })
+    const refuse = (failure: Failure): Refusal => refusalOfFailure('create a Job for', failure)
     let job: Job
     if (created.ok) {
       job = created.value
@@ -177,23 +205,25 @@ class CronJobController {
     } else if (created.error.reason === 'AlreadyExists') {
       // Either an earlier sync created this Job but did not record it in the status, or the Job has another owner.
       const found = yield* this.#scope.client.get(resources.jobs, desired.metadata)
-      if (!found.ok) return undefined
-      if (!isControlledBy(found.value, cronJob)) return status
+      if (!found.ok) return { status: undefined, refusal: refuse(found.error) }
+      if (!isControlledBy(found.value, cronJob)) return { status, refusal: refuse(created.error) }
       job = found.value
     } else {
-      if (isNamespaceTerminating(created.error)) return status
+      if (isNamespaceTerminating(created.error)) return { status, refusal: refuse(created.error) }
       this.#recorder.event(cronJob, 'Warning', 'FailedCreate', `Error creating job: ${created.error.message}`)
-      return undefined
+      return { status: undefined, refusal: refuse(created.error) }
     }
-    return { ...status, active: [...(status.active ?? []), referenceOf(job)], lastScheduleTime: formatTime(startMs) }
+    const active = [...(status.active ?? []), referenceOf(job)]
+    return { status: { ...status, active, lastScheduleTime: formatTime(startMs) } }
   }
 
-  *#deleteJob(cronJob: CronJob, job: Job): Flow<boolean> {
+  /** Returns the failure, if the Job is still there. */
+  *#deleteJob(cronJob: CronJob, job: Job): Flow<Failure | undefined> {
     const deleted = yield* this.#scope.client.delete(resources.jobs, job.metadata, { propagationPolicy: 'Background' })
-    if (!deleted.ok && deleted.error.reason === 'NotFound') return true
+    if (!deleted.ok && deleted.error.reason === 'NotFound') return undefined
     if (deleted.ok) this.#recorder.event(cronJob, 'Normal', 'SuccessfulDelete', `Deleted job ${job.metadata.name}`)
     else this.#recorder.event(cronJob, 'Warning', 'FailedDelete', `Deleted job: ${deleted.error.message}`)
-    return deleted.ok
+    return deleted.ok ? undefined : deleted.error
   }
 
   *#updateStatus(cronJob: CronJob, status: CronJobStatus): Flow<boolean> {

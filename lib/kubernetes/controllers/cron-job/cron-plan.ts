@@ -1,7 +1,7 @@
 // Pure functions that decide whether a CronJob should create a Job now, and when to sync it next. They follow
 // upstream's cronjob/utils.go.
 
-import { type CronJob, type Job, parseSchedule } from '../../kinds/index.js'
+import { type CronJob, type CronSchedule, type Job, parseSchedule } from '../../kinds/index.js'
 import { controllerReference, formatTime, parseTime, zoneOffsetMinutes } from '../../object/index.js'
 import { compareText, createdMs } from '../pods/pod-status-predicates.js'
 import { nextRunMs } from './next-run.js'
@@ -11,6 +11,15 @@ export interface CronPlan {
   /** The time of the next sync, or undefined if no sync is needed until the CronJob changes. */
   readonly nextSyncMs?: number
   readonly notes: readonly CronJobEvent[]
+  /** The runs after `settledMs` that were due, and that can no longer start. */
+  readonly missed?: MissedRuns | undefined
+}
+
+export interface MissedRuns {
+  readonly firstMs: number
+  readonly lastMs: number
+  /** Whether the last one is past its starting deadline. Otherwise a later run has taken its place. */
+  readonly isPastDeadline: boolean
 }
 
 export interface CronJobEvent {
@@ -23,7 +32,8 @@ const warning = (reason: string, message: string): CronJobEvent => ({ type: 'War
 const nextScheduleDeltaMs = 100 // Upstream adds the same delay to tolerate clock skew.
 const missedMax = 100
 
-export function planCronJob(cronJob: CronJob, nowMs: number): CronPlan {
+/** The runs up to `settledMs` do not count as missed. It does not affect which run starts. */
+export function planCronJob(cronJob: CronJob, nowMs: number, settledMs = 0): CronPlan {
   const { spec, status, metadata } = cronJob
   const idlePlan = (...events: readonly CronJobEvent[]): CronPlan => ({ notes: events })
   const schedule = parseSchedule(spec.schedule)
@@ -50,7 +60,8 @@ export function planCronJob(cronJob: CronJob, nowMs: number): CronPlan {
   // `@every` counts from the last run, not from now.
   const followingRunMs = nextRunAfter(startMs ?? sinceMs) ?? nowMs
   const next = {
-    nextSyncMs: (followingRunMs > nowMs ? followingRunMs : (nextRunAfter(nowMs) as number)) + nextScheduleDeltaMs
+    nextSyncMs: (followingRunMs > nowMs ? followingRunMs : (nextRunAfter(nowMs) as number)) + nextScheduleDeltaMs,
+    missed: findMissedRuns(schedule, zone, Math.max(sinceMs, settledMs), deadlineMs, startMs)
   }
   if (startMs === undefined) return { ...next, notes: [] }
   const tooManyMissedMessage =
@@ -65,6 +76,36 @@ export function planCronJob(cronJob: CronJob, nowMs: number): CronPlan {
     return { ...next, notes: [...events, { type: 'Normal', reason: 'JobAlreadyActive', message }] }
   }
   return { ...next, startMs, notes: events }
+}
+
+/** `startMs` is the run that can still start, if there is one. */
+function findMissedRuns(
+  schedule: CronSchedule | { readonly everyMs: number },
+  zone: string,
+  fromMs: number,
+  deadlineMs: number,
+  startMs: number | undefined
+): MissedRuns | undefined {
+  const nextRunAfter = (ms: number): number | undefined => nextRunMs(schedule, zone, ms)
+  const toMs = startMs === undefined ? deadlineMs : startMs - 1
+  const firstMs = nextRunAfter(fromMs)
+  if (firstMs === undefined || firstMs > toMs) return undefined
+  const lastMs =
+    'everyMs' in schedule ? toMs - ((toMs - firstMs) % schedule.everyMs) : findLastRun(nextRunAfter, firstMs, toMs)
+  return { firstMs, lastMs, isPastDeadline: lastMs <= deadlineMs }
+}
+
+/** Bisects the time between a run and `toMs`, so that a long outage costs little, and any schedule is exact. */
+function findLastRun(nextRunAfter: (ms: number) => number | undefined, firstMs: number, toMs: number): number {
+  let lastMs = firstMs
+  let endMs = toMs
+  while (lastMs < endMs) {
+    const middleMs = Math.floor((lastMs + endMs) / 2)
+    const runMs = nextRunAfter(middleMs)
+    if (runMs !== undefined && runMs <= toMs) lastMs = runMs
+    else endMs = middleMs
+  }
+  return lastMs
 }
 
 /**

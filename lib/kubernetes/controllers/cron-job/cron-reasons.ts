@@ -4,8 +4,9 @@ import { formatCount } from '../../../runtime/std/index.js'
 import { type Hold, lastChangeOf, resources } from '../../client/index.js'
 import type { CronJob, Job } from '../../kinds/index.js'
 import { formatTime, isConditionTrue } from '../../object/index.js'
-import { nameInSentence, objectOf, type Why } from '../reasons.js'
+import { type Failure, nameInSentence, objectOf, type Why, withoutRejectedName } from '../reasons.js'
 import type { CronJobEvent } from './cron-plan.js'
+import type { Obstacle } from './missed-runs.js'
 
 const scheduleErrors = new Set(['UnparseableSchedule', 'UnknownTimeZone', 'InvalidSchedule'])
 
@@ -34,17 +35,59 @@ export function explainHistoryLimit(cronJob: CronJob, job: Job, jobs: readonly J
   return latest === undefined ? { reason } : { reason, causes: [lastChangeOf(latest, type)] }
 }
 
-/** `notes` are the events of the CronJob's plan. */
-export function holdOfCronJob(cronJob: CronJob, notes: readonly CronJobEvent[]): Hold | undefined {
-  if (cronJob.spec.suspend === true)
-    return { text: 'starts no Jobs for {}, because it is suspended', causes: [lastChangeOf(cronJob, 'suspended')] }
+/**
+ * Why a sync has started no run. `hold` says it in the present tense, and `obstacle` for a run that is missed later.
+ */
+export interface Refusal {
+  readonly hold: Hold
+  readonly obstacle: Obstacle
+}
+
+/** `notes` are the events of the CronJob's plan, and `jobs` are all its Jobs. */
+export function refusalOfPlan(
+  cronJob: CronJob,
+  notes: readonly CronJobEvent[],
+  jobs: readonly Job[]
+): Refusal | undefined {
+  if (cronJob.spec.suspend === true) {
+    const causes = [lastChangeOf(cronJob, 'suspended')]
+    return {
+      hold: { text: 'starts no Jobs for {}, because it is suspended', causes },
+      obstacle: { reason: 'it was suspended', causes, isLasting: true }
+    }
+  }
   const error = notes.find(({ reason }) => scheduleErrors.has(reason))
-  if (error !== undefined) return { text: `starts no Jobs for {}: ${error.message}` }
+  if (error !== undefined)
+    return {
+      hold: { text: `starts no Jobs for {}: ${error.message}` },
+      obstacle: { reason: 'its schedule was invalid', causes: [lastChangeOf(cronJob, 'spec')], isLasting: true }
+    }
+  return notes.some(({ reason }) => reason === 'JobAlreadyActive') ? refusalOfActiveJob(cronJob, jobs) : undefined
+}
+
+/** Returns undefined unless an active Job forbids another one. */
+export function refusalOfActiveJob(cronJob: CronJob, jobs: readonly Job[]): Refusal | undefined {
   const [active] = cronJob.status?.active ?? []
-  if (active === undefined || !notes.some(({ reason }) => reason === 'JobAlreadyActive')) return undefined
+  if (active === undefined || cronJob.spec.concurrencyPolicy !== 'Forbid') return undefined
   const job = objectOf(resources.jobs, { namespace: cronJob.metadata.namespace ?? '', name: active.name ?? '' })
+  const known = jobs.find(({ metadata }) => metadata.uid === active.uid)
   return {
-    text: `starts no Job for {} while ${nameInSentence(job)} runs, because the concurrencyPolicy is Forbid`,
-    waitsFor: [job]
+    hold: {
+      text: `starts no Job for {} while ${nameInSentence(job)} runs, because the concurrencyPolicy is Forbid`,
+      waitsFor: [job]
+    },
+    obstacle: {
+      reason: `${nameInSentence(job)} was still active under the concurrencyPolicy Forbid`,
+      causes: known === undefined ? [] : [lastChangeOf(known)]
+    }
+  }
+}
+
+/** `task` is what has failed, as in `create a Job for`. */
+export function refusalOfFailure(task: string, { message, causes = [] }: Failure): Refusal {
+  const detail = withoutRejectedName(message)
+  return {
+    hold: { text: `cannot ${task} {}: ${detail}`, causes },
+    obstacle: { reason: `it could not ${task} it (${detail})`, causes }
   }
 }

@@ -183,3 +183,23 @@ t.test('the oldest finished Jobs beyond the history limits are deleted', async t
   t.equal(surplus({ successfulJobsHistoryLimit: 3, failedJobsHistoryLimit: 0 }), 'f')
   t.equal(surplus({}), '')
 })
+
+t.test('the plan of a CronJob lists the runs that can no longer start', async t => {
+  const at = (time: string): number => utcMs(`2026-01-01T${time}`)
+  const missedOf = (spec: Partial<CronJob['spec']>, now: string, settled = '00:00:00') => {
+    const input = {
+      metadata: { name: 'c', creationTimestamp: '2026-01-01T09:30:00Z' },
+      spec: { schedule: '0 * * * *', ...spec }
+    } as CronJob
+    const { missed } = planCronJob(input, at(now), at(settled))
+    const timeOf = (ms: number): string => formatTime(ms).slice(11, 16)
+    return missed && `${timeOf(missed.firstMs)}-${timeOf(missed.lastMs)}${missed.isPastDeadline ? ' late' : ''}`
+  }
+  t.equal(missedOf({}, '10:59:00'), undefined)
+  t.equal(missedOf({}, '13:10:00'), '10:00-12:00')
+  t.equal(missedOf({}, '13:10:00', '11:00:00'), '12:00-12:00')
+  t.equal(missedOf({ startingDeadlineSeconds: 60 }, '10:00:30'), undefined)
+  t.equal(missedOf({ startingDeadlineSeconds: 60 }, '13:10:00'), '10:00-13:00 late')
+  t.equal(missedOf({ schedule: '0,5 10,15 * * *', startingDeadlineSeconds: 60 }, '14:00:00'), '10:00-10:05 late')
+  t.equal(missedOf({ schedule: '@every 1h' }, '13:10:00'), '10:30-11:30')
+})
