@@ -13,6 +13,11 @@ import { resolveRolloutBounds } from './rollout-bounds.js'
 export interface ScaleOperation {
   readonly replicaSet: ReplicaSet
   readonly replicas: number
+  /**
+   * Set if `planScale` has found several active ReplicaSets. It either divides the pods among them, or empties the old
+   * ones because the new one is complete.
+   */
+  readonly rule?: 'proportional' | 'complete'
 }
 
 export const sizeOf = (replicaSet: ReplicaSet): number => replicaSet.spec.replicas ?? 1
@@ -103,7 +108,8 @@ export function planScale(
   const desired = desiredSizeOf(deployment)
   const single = activeOrLatest(newest, old)
   if (single !== undefined) return sizeOf(single) === desired ? [] : [{ replicaSet: single, replicas: desired }]
-  if (isSaturated(deployment, newest)) return old.filter(isActive).map(replicaSet => ({ replicaSet, replicas: 0 }))
+  if (isSaturated(deployment, newest))
+    return old.filter(isActive).map(replicaSet => ({ replicaSet, replicas: 0, rule: 'complete' }))
   if (deployment.spec.strategy?.type === 'Recreate') return []
   return planProportionally(deployment, [...old, ...(newest === undefined ? [] : [newest])].filter(isActive))
 }
@@ -124,7 +130,7 @@ function planProportionally(deployment: Deployment, active: readonly ReplicaSet[
     return sizeOf(replicaSet) + share
   })
   if (toAdd !== 0 && sizes.length > 0) sizes[0] = Math.max(0, (sizes[0] as number) + toAdd - added)
-  return sorted.map((replicaSet, index) => ({ replicaSet, replicas: sizes[index] as number }))
+  return sorted.map((replicaSet, index) => ({ replicaSet, replicas: sizes[index] as number, rule: 'proportional' }))
 }
 
 function limitedProportionalChange(

@@ -36,14 +36,27 @@ export function explainNewReplicaSet({ deployment, old }: RolloutState, replicaS
 }
 
 /** Explains a step of `planScale`, which handles a Deployment that was scaled or is paused. */
-export function explainResize({ deployment }: RolloutState, { replicaSet }: ScaleOperation): Why {
-  const reason = describeWish(deployment)
+export function explainResize({ deployment }: RolloutState, { replicaSet, rule }: ScaleOperation): Why {
+  if (rule === 'complete')
+    return {
+      reason: `the new ReplicaSet of ${nameInSentence(deployment)} had all its pods available`,
+      causes: [lastChangeOf(deployment, 'template', 'replicas')]
+    }
+  const { maxSurge } = resolveRolloutBounds(deployment)
+  const isDivided = rule === 'proportional' && deployment.spec.replicas !== 0
+  const division = isDivided
+    ? `, and an unfinished rollout divides those and its maxSurge of ${maxSurge} among its ReplicaSets`
+    : ''
+  const reason = `${describeWish(deployment)}${division}`
   const wasScaled = desiredReplicasOf(replicaSet) !== (deployment.spec.replicas ?? 1)
   return wasScaled ? { reason, causes: [lastChangeOf(deployment, 'replicas')] } : { reason }
 }
 
 /** Explains a step of a rolling update, or of the strategy Recreate. */
-export function explainRolloutStep({ deployment, newest, old }: RolloutState, { replicaSet }: ScaleOperation): Why {
+export function explainRolloutStep(
+  { deployment, newest, old }: RolloutState,
+  { replicaSet, replicas }: ScaleOperation
+): Why {
   const name = nameInSentence(deployment)
   const isNewest = replicaSet.metadata.uid === newest?.metadata.uid
   // The rollout was over, so someone else has scaled the ReplicaSet.
@@ -57,6 +70,8 @@ export function explainRolloutStep({ deployment, newest, old }: RolloutState, { 
   }
   if (isNewest && !old.some(isActive))
     return { reason: describeWish(deployment), causes: [lastChangeOf(deployment, 'replicas', 'template')] }
+  if (isNewest && replicas < sizeOf(replicaSet))
+    return { reason: describeWish(deployment), causes: [lastChangeOf(replicaSet, 'replicas')] }
   const causes = causesOfRollout(deployment)
   if (isRecreated(deployment)) return { reason: `${name} had a new pod template and the strategy Recreate`, causes }
   const { maxSurge, maxUnavailable } = resolveRolloutBounds(deployment)

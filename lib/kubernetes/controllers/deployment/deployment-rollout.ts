@@ -18,7 +18,7 @@ import { planAdoption } from '../pods/adoption.js'
 import { byCreation } from '../pods/pod-status-predicates.js'
 import { hashLabel, sameTemplate, templateHash, withoutHashLabel } from '../pods/template-hash.js'
 import { isMarkedEquivalent, markIfLegacyEquivalent } from '../pods/template-upgrade-compatibility.js'
-import { type Why, withoutRejectedName } from '../reasons.js'
+import { holdOfFailedRequest, nameInSentence, type Why, withoutRejectedName } from '../reasons.js'
 import {
   annotationsOf,
   maxRevision,
@@ -81,7 +81,8 @@ export class Rollout {
   readonly #queue: WorkQueue
   #deployment: Deployment
   #replicaSets: ReplicaSet[]
-  #creationError: string | undefined
+  /** The request that has aborted this sync. */
+  #failure: Hold | undefined
 
   constructor(
     scope: ControllerScope,
@@ -127,8 +128,7 @@ export class Rollout {
 
   /** Returns what the rollout is waiting for after `sync`. */
   findHold(findRunningPod: (replicaSets: readonly ReplicaSet[]) => Pod | undefined): Hold | undefined {
-    if (this.#creationError !== undefined)
-      return { text: `cannot create a ReplicaSet for {}: ${withoutRejectedName(this.#creationError)}` }
+    if (this.#failure !== undefined) return this.#failure
     return this.#scope.ctx.keepsHistory ? holdOfRollout(this.#state(), findRunningPod) : undefined
   }
 
@@ -263,12 +263,15 @@ export class Rollout {
     } else if (result.error.reason === 'AlreadyExists') newest = yield* this.#handleNameCollision(name)
     else {
       if (isNamespaceTerminating(result.error)) return undefined
-      this.#creationError = result.error.message
+      this.#failure = holdOfFailedRequest('cannot create a ReplicaSet for {}', result.error)
       const message = `Failed to create new replica set "${name}": ${result.error.message}`
       this.#recorder.event(this.#deployment, 'Warning', progressingReason.failed, message)
       if (hasProgressDeadline(this.#deployment)) {
         const condition = progressingCondition('False', progressingReason.failed, message, ctx.clusterMs)
-        yield* this.#setStatus({ conditions: withCondition(this.#deployment.status?.conditions, condition) })
+        const conditions = withCondition(this.#deployment.status?.conditions, condition)
+        const reason = `it could not create a ReplicaSet: ${withoutRejectedName(result.error.message)}`
+        const causes = [...ctx.attribution.causes, ...(result.error.causes ?? [])]
+        yield* this.#scope.because({ reason, causes }, this.#setStatus({ conditions }))
       }
       throw new SyncAbortedError()
     }
@@ -364,6 +367,9 @@ export class Rollout {
 
   *#updateReplicaSet(replicaSet: ReplicaSet): Flow<ReplicaSet> {
     const result = yield* this.#scope.client.update(resources.replicaSets, replicaSet)
+    // After a conflict, the next sync succeeds with the latest version.
+    if (!result.ok && result.error.reason !== 'Conflict')
+      this.#failure = holdOfFailedRequest(`cannot update ${nameInSentence(replicaSet)}`, result.error)
     if (!result.ok) throw new SyncAbortedError()
     this.#replicaSets = this.#replicaSets.map(candidate =>
       candidate.metadata.uid === result.value.metadata.uid ? result.value : candidate

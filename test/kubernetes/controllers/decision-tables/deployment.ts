@@ -17,6 +17,10 @@ import {
   totalSize
 } from '../../../../lib/kubernetes/controllers/deployment/deployment-plan.js'
 import {
+  explainResize,
+  explainRolloutStep
+} from '../../../../lib/kubernetes/controllers/deployment/deployment-reasons.js'
+import {
   calculateBaseStatus,
   calculateRolloutStatus,
   pausedCondition
@@ -176,7 +180,7 @@ t.test('scaling during a rollout is distributed proportionally across the Replic
   const remaining = replicaSet(1)
   t.strictSame(
     planScale(deployment(4), saturated, [remaining]),
-    [{ replicaSet: remaining, replicas: 0 }],
+    [{ replicaSet: remaining, replicas: 0, rule: 'complete' }],
     'old ReplicaSets are scaled to zero once the new one is saturated'
   )
 })
@@ -296,4 +300,26 @@ t.test('template comparison ignores the hash label, and template hashes are stab
     'the order of fields does not affect the hash'
   )
   t.not(templateHash(template, 1), hash)
+})
+
+t.test('the reason for scaling a ReplicaSet names the rule that the plan applied', async t => {
+  const sized = (replicas: number, desired: number) =>
+    replicaSet(replicas, replicas, {
+      [desiredReplicasAnnotation]: `${desired}`,
+      [maxReplicasAnnotation]: `${desired + 1}`
+    })
+  const reasonOfResize = (input: Deployment, newest: ReplicaSet, old: ReplicaSet[]) =>
+    explainResize({ deployment: input, newest, old }, planScale(input, newest, old)[0]).reason
+  t.equal(reasonOfResize(deployment(6, 1), sized(4, 4), []), 'Deployment web wanted 6 replicas')
+  t.equal(
+    reasonOfResize(deployment(4, 1), sized(4, 4), [sized(1, 4)]),
+    'the new ReplicaSet of Deployment web had all its pods available'
+  )
+  t.equal(
+    reasonOfResize(deployment(8, 1), sized(2, 4), [sized(3, 4)]),
+    'Deployment web wanted 8 replicas, and an unfinished rollout divides those and its maxSurge of 1 among its ReplicaSets'
+  )
+  const state = { deployment: deployment(4, 1), newest: sized(9, 4), old: [sized(1, 4)] }
+  const [step] = planRollingUpdate(state.deployment, state.newest, state.old)
+  t.equal(explainRolloutStep(state, step).reason, 'Deployment web wanted 4 replicas')
 })
