@@ -36,10 +36,8 @@ export function evaluateFinishedCondition(snapshot: JobSnapshot, nowMs: number):
   if (failureTarget?.status === 'True')
     return jobCondition('Failed', failureTarget.reason ?? '', failureTarget.message ?? '', nowMs)
   const fail = (reason: string, message: string): Condition => jobCondition('FailureTarget', reason, message, nowMs)
-  for (const pod of job.spec.podFailurePolicy === undefined ? [] : pods) {
-    const { jobFailureMessage } = hasFailed(pod, job) ? matchPodFailurePolicy(job, pod) : {}
-    if (jobFailureMessage !== undefined) return fail('PodFailurePolicy', jobFailureMessage)
-  }
+  const fatal = findFatalPod(snapshot)
+  if (fatal !== undefined) return fail('PodFailurePolicy', fatal.message)
   if (failed > (job.spec.backoffLimit ?? 0) || hasRestartedTooOften(job, pods)) {
     return fail('BackoffLimitExceeded', 'Job has reached the specified backoff limit')
   }
@@ -59,6 +57,15 @@ export function evaluateFinishedCondition(snapshot: JobSnapshot, nowMs: number):
     : jobCondition('SuccessCriteriaMet', 'SuccessPolicy', successMessage, nowMs)
 }
 
+/** Returns the first pod that fails the Job by a rule of its `podFailurePolicy`. */
+export function findFatalPod({ job, pods }: JobSnapshot): { readonly pod: Pod; readonly message: string } | undefined {
+  for (const pod of job.spec.podFailurePolicy === undefined ? [] : pods) {
+    const { jobFailureMessage } = hasFailed(pod, job) ? matchPodFailurePolicy(job, pod) : {}
+    if (jobFailureMessage !== undefined) return { pod, message: jobFailureMessage }
+  }
+  return undefined
+}
+
 /**
  * Returns the time at which `activeDeadlineSeconds` expires, in Unix milliseconds. Returns Infinity if the Job has no
  * deadline, has not started or is suspended.
@@ -73,14 +80,20 @@ export function activeDeadlineAtMs(job: Job): number {
 /** With the restart policy OnFailure, container restarts also count towards the backoff limit. */
 function hasRestartedTooOften({ spec }: Job, pods: readonly Pod[]): boolean {
   if (spec.template.spec.restartPolicy !== 'OnFailure') return false
+  const restarts = countRestarts(pods)
+  const { backoffLimit = 0 } = spec
+  return backoffLimit === 0 ? restarts > 0 : restarts >= backoffLimit
+}
+
+/** Counts the container restarts of the pods that have not ended. That includes terminating pods. */
+export function countRestarts(pods: readonly Pod[]): number {
   let restarts = 0
   for (const { status } of pods) {
     if (status?.phase !== 'Running' && status?.phase !== 'Pending') continue
     for (const container of [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])])
       restarts += container.restartCount
   }
-  const { backoffLimit = 0 } = spec
-  return backoffLimit === 0 ? restarts > 0 : restarts >= backoffLimit
+  return restarts
 }
 
 export function isComplete({ job, succeeded }: JobSnapshot, active: number): boolean {

@@ -8,8 +8,9 @@ import { endOf } from '../pods/pod-departures.js'
 import { isPodReady } from '../pods/pod-status-predicates.js'
 import { nameInSentence, type Why } from '../reasons.js'
 import { isSuspended, type JobSnapshot, replacesOnlyFailed } from './classify-and-count-pods.js'
+import { indexCount } from './index-set.js'
 import type { BackoffRecord } from './job-back-off.js'
-import { desiredActiveCount, type JobPodsPlan } from './job-plan.js'
+import { countRestarts, desiredActiveCount, findFatalPod, type JobPodsPlan } from './job-plan.js'
 
 const podCausesMax = 3
 const decidingConditions = ['FailureTarget', 'SuccessCriteriaMet']
@@ -44,7 +45,8 @@ export function explainFinish(snapshot: JobSnapshot, condition: Condition): Why 
   const decided = decidingConditions.find(type => isConditionTrue(job.status?.conditions, type))
   if (decided !== undefined) return { causes: [lastChangeOf(job, decided)] }
   const name = nameInSentence(job)
-  const { backoffLimit = 0, activeDeadlineSeconds } = job.spec
+  const { backoffLimit = 0, activeDeadlineSeconds, maxFailedIndexes } = job.spec
+  const failedIndexes = indexCount(snapshot.indexes?.failed ?? [])
   switch (condition.reason) {
     case 'DeadlineExceeded':
       return {
@@ -61,10 +63,22 @@ export function explainFinish(snapshot: JobSnapshot, condition: Condition): Why 
       return withEnds(`${formatCount(snapshot.succeeded, 'pod')} had succeeded`, snapshot.newSucceeded)
     case 'SuccessPolicy':
       return withEnds(`${name} had met its successPolicy`, snapshot.newSucceeded)
-    case 'PodFailurePolicy':
-      return withEnds(`the podFailurePolicy of ${name} applied: ${condition.message}`, snapshot.newFailed)
+    case 'PodFailurePolicy': {
+      const fatal = findFatalPod(snapshot)
+      return withEnds(`the podFailurePolicy of ${name} applied: ${condition.message}`, fatal ? [fatal.pod] : [])
+    }
+    case 'MaxFailedIndexesExceeded':
+      return withEnds(
+        `${failedIndexes} of the indexes of ${name} had failed, with a maxFailedIndexes of ${maxFailedIndexes}`,
+        snapshot.newFailed
+      )
+    case 'FailedIndexes':
+      return withEnds(
+        `all indexes of ${name} had finished, and ${failedIndexes} of them had failed`,
+        snapshot.newFailed
+      )
     default:
-      return withEnds(`too many indexes of ${name} had failed`, snapshot.newFailed)
+      return {}
   }
 }
 
@@ -77,14 +91,9 @@ export const explainCleanup = (job: Job, finish: Why): Why => ({
 const withEnds = (reason: string, pods: readonly Pod[]): Why =>
   pods.length === 0 ? { reason } : { reason, causes: pods.slice(-podCausesMax).map(endOf) }
 
-function explainRestarts({ job, active }: JobSnapshot): Why {
-  const restartsOf = ({ status }: Pod): number =>
-    [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].reduce(
-      (sum, { restartCount }) => sum + restartCount,
-      0
-    )
-  const restarted = active.filter(pod => restartsOf(pod) > 0)
-  const restarts = restarted.reduce((sum, pod) => sum + restartsOf(pod), 0)
+function explainRestarts({ job, pods }: JobSnapshot): Why {
+  const restarted = pods.filter(pod => countRestarts([pod]) > 0)
+  const restarts = countRestarts(restarted)
   return {
     reason: `${nameInSentence(job)} had ${formatCount(restarts, 'container restart')} and a backoffLimit of ${job.spec.backoffLimit ?? 0}`,
     causes: restarted.slice(-podCausesMax).map(pod => lastChangeOf(pod, 'restarts'))
@@ -99,6 +108,10 @@ export function holdOfJob(
   const { job, active, terminating } = snapshot
   if (isSuspended(job))
     return { text: 'runs no pods for {}, because it is suspended', causes: [lastChangeOf(job, 'suspended')] }
+  if (job.spec.parallelism === 0)
+    return { text: 'runs no pods for {}, because its parallelism is 0', causes: [lastChangeOf(job, 'parallelism')] }
+  if (plan.afterMs !== undefined && snapshot.indexes?.failed !== undefined)
+    return { text: 'retries the failed indexes of {} only after a back-off' }
   if (plan.afterMs !== undefined) {
     const failures = backoff === undefined ? 'failed pods' : formatCount(backoff.failures, 'failed pod')
     return { text: `creates the next pod of {} only after a back-off, because of ${failures}` }

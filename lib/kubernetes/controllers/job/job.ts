@@ -162,7 +162,7 @@ class JobController {
     }
     const jobWithSelector = { ...cached, spec: { ...cached.spec, selector: cached.spec.selector ?? {} } }
     const plan = planAdoption(jobWithSelector, this.#pods.claimable(cached))
-    const pods = yield* applyAdoptionPlan(this.#scope, cached, resources.jobs, resources.pods, plan, [
+    const pods = yield* applyAdoptionPlan(this.#scope, jobWithSelector, resources.jobs, resources.pods, plan, [
       trackingFinalizer
     ])
     if (pods === undefined) return 'retry'
@@ -186,7 +186,8 @@ class JobController {
     let suspension: JobStatus = {}
     if (finishedCondition !== undefined) {
       podChanges = yield* this.#deletePods(job, active, explainCleanup(job, explainFinish(snapshot, finishedCondition)))
-      this.#scope.holds.set(job, holdOfEndingJob(snapshot))
+      const { failure } = podChanges
+      this.#scope.holds.set(job, failure === undefined ? holdOfEndingJob(snapshot) : holdOfFailure(failure))
       // The Job cannot finish yet, because some pods could not be deleted.
       if (podChanges.removed !== active.length) finishedCondition = undefined
     } else {
@@ -228,24 +229,30 @@ class JobController {
     const wanted = wantedCountOf(snapshot)
     const vacancies = this.#vacancies.of(job, stored.status?.startTime === undefined ? 0 : wanted)
     vacancies.update(wanted, snapshot.active.length, lastChangeOf(job, 'suspended', 'parallelism'))
-    if (create.length === 0) this.#scope.holds.set(job, holdOfJob(snapshot, plan, backoff))
+    const publishHold = (failure: PodControlFailure | undefined): void =>
+      this.#scope.holds.set(job, failure === undefined ? holdOfJob(snapshot, plan, backoff) : holdOfFailure(failure))
     if (remove.length > 0) {
       // Remove the finalizer before deleting these pods, so that they are not counted as failures.
       const released = yield* this.#scope.all(remove.map(pod => this.#removeTrackingFinalizer(pod)))
-      return yield* this.#deletePods(
+      const changes = yield* this.#deletePods(
         job,
         remove.filter((_, index) => released[index] === true),
         explainSurplus(snapshot, vacancies.isScaledDown)
       )
+      publishHold(changes.failure)
+      return changes
     }
-    if (create.length === 0) return noPodChanges
+    if (create.length === 0) {
+      publishHold(undefined)
+      return noPodChanges
+    }
     const buildPod = (position: number) => {
       const index = create[position]
       return buildJobPod(job, index, indexes?.awaitingReplacement.get(index ?? -1))
     }
     const explain = vacancies.explainNext(create.length, describeSize(snapshot))
     const { count, failure } = yield* this.#podControl.create(job, create.length, buildPod, explain)
-    this.#scope.holds.set(job, failure === undefined ? holdOfJob(snapshot, plan, backoff) : holdOfFailure(failure))
+    publishHold(failure)
     return { ...noPodChanges, created: count, failure }
   }
 

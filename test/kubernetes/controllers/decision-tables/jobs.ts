@@ -33,6 +33,7 @@ import {
 } from '../../../../lib/kubernetes/controllers/job/job-plan.js'
 import { buildJobPod } from '../../../../lib/kubernetes/controllers/job/job-pod.js'
 import { matchPodFailurePolicy, matchSuccessPolicy } from '../../../../lib/kubernetes/controllers/job/job-policies.js'
+import { explainFinish, holdOfJob } from '../../../../lib/kubernetes/controllers/job/job-reasons.js'
 import { jobExpiresAtMs } from '../../../../lib/kubernetes/controllers/job/ttl-after-finished.js'
 import { validateJobStatus } from '../../../../lib/kubernetes/kinds/batch/job-status-validation.js'
 import type { Job, JobSpec, JobStatus, Pod } from '../../../../lib/kubernetes/kinds/index.js'
@@ -552,4 +553,44 @@ t.test('a deleted pod that succeeds after it was recorded as failed does not com
     t.hasStrict(buildJobSnapshot(owner, pods), { succeeded: 2, failed: 1 })
     t.notOk(isComplete(buildJobSnapshot(owner, pods), 0))
   }
+})
+
+t.test('a failed Job gives the values that the plan compared', async t => {
+  const explain = (input: Job, list: readonly Pod[]) => {
+    const snapshot = snapshotOf(input, list)
+    return explainFinish(snapshot, evaluateFinishedCondition(snapshot, nowMs))
+  }
+  const perIndex = { backoffLimitPerIndex: 0, backoffLimit: 100 }
+  t.equal(
+    explain(indexed({ ...perIndex, maxFailedIndexes: 2 }), pods('f0 s1 s2')).reason,
+    'all indexes of Job j had finished, and 1 of them had failed'
+  )
+  t.equal(
+    explain(indexed({ ...perIndex, maxFailedIndexes: 1 }), pods('f0 f1')).reason,
+    '2 of the indexes of Job j had failed, with a maxFailedIndexes of 1'
+  )
+  const template = { spec: { containers: [], restartPolicy: 'OnFailure' } }
+  t.equal(
+    explain(job({ backoffLimit: 3, template }), [podOf('ra', { restarts: 1 }), podOf('db', { restarts: 2 })]).reason,
+    'Job j had 3 container restarts and a backoffLimit of 3'
+  )
+  const podFailurePolicy = { rules: [{ action: 'FailJob', onExitCodes: { operator: 'In', values: [42] } }] }
+  const failed = [42, 1].map(code => {
+    const failedPod = podOf(`f${'x'.repeat(code)}`, { code })
+    return { ...failedPod, metadata: { ...failedPod.metadata, resourceVersion: String(code) } }
+  })
+  t.strictSame(explain(job({ podFailurePolicy }), failed).causes, [{ type: 'state', revision: 42, aspects: ['phase'] }])
+})
+
+t.test('a Job that starts no pods names its parallelism, or the back-off of an index', async t => {
+  const holdOf = (input: Job, list: readonly Pod[]) => {
+    const snapshot = snapshotOf(input, list)
+    const backoff = { failures: 5, lastFailureMs: nowMs }
+    return holdOfJob(snapshot, planPods(snapshot, backoff, nowMs), backoff)?.text
+  }
+  t.equal(holdOf(job({ parallelism: 0 }), []), 'runs no pods for {}, because its parallelism is 0')
+  t.equal(
+    holdOf(indexed({ completions: 1, backoffLimitPerIndex: 2 }), [podOf('f0', { endedAgo: 1 })]),
+    'retries the failed indexes of {} only after a back-off'
+  )
 })
