@@ -16,9 +16,14 @@ export interface DaemonSetSnapshot {
   readonly nowMs: number
 }
 
-export interface DaemonSetPlan {
+interface DaemonSetUpdate {
   readonly create: readonly string[] // The names of the nodes that need a new pod.
   readonly remove: readonly Pod[]
+}
+
+export interface DaemonSetPlan extends DaemonSetUpdate {
+  /** The pods that are deleted because their node has another pod, whatever their template is. */
+  readonly duplicates: ReadonlySet<Pod>
   /** The pods that are deleted because they failed or exited. Daemon pods are expected to keep running. */
   readonly terminated: readonly Pod[]
 }
@@ -32,6 +37,7 @@ export function planDaemonPods(snapshot: DaemonSetSnapshot, mayReplace: (pod: Po
   const create: string[] = []
   const remove: Pod[] = []
   const terminated: Pod[] = []
+  const duplicates = new Set<Pod>()
   const byNode = podsByNode(snapshot)
   for (const node of nodes) {
     const name = node.metadata.name ?? ''
@@ -50,32 +56,39 @@ export function planDaemonPods(snapshot: DaemonSetSnapshot, mayReplace: (pod: Po
       ...alive.filter(pod => isPodTerminal(pod) && (pod.status?.phase === 'Succeeded' || mayReplace(pod)))
     )
     const running = alive.filter(pod => !isPodTerminal(pod)).sort(scheduledFirst)
-    if (resolveMaxSurge(set, 1) === 0) remove.push(...running.slice(1))
-    else if (running.length === 0 && shouldRun) create.push(name)
-    else remove.push(...excessSurgePods(snapshot, running))
+    const isSurging = resolveMaxSurge(set, 1) !== 0
+    if (isSurging && running.length === 0 && shouldRun) create.push(name)
+    if (running.length < 2) continue
+    const { surplus, replaced } = isSurging ? excessSurgePods(snapshot, running) : { surplus: running.slice(1) }
+    for (const pod of surplus) duplicates.add(pod)
+    remove.push(...surplus)
+    if (replaced !== undefined) remove.push(replaced)
   }
   // No other controller deletes unscheduled pods whose target node no longer exists.
   const names = new Set(nodes.map(({ metadata }) => metadata.name))
   for (const [name, pods] of byNode)
     if (!names.has(name)) remove.push(...pods.filter(({ spec }) => (spec.nodeName ?? '') === ''))
-  return { create, remove: [...remove, ...terminated], terminated }
+  return { create, remove: [...remove, ...terminated], terminated, duplicates }
 }
 
 /**
  * Returns the pods to delete on one node when surging is enabled. An old pod stays next to a new pod only while the old
  * one is ready and the new one is not yet available.
  */
-function excessSurgePods(snapshot: DaemonSetSnapshot, running: readonly Pod[]): readonly Pod[] {
+function excessSurgePods(
+  snapshot: DaemonSetSnapshot,
+  running: readonly Pod[]
+): { readonly surplus: readonly Pod[]; readonly replaced?: Pod } {
   const isNew = ({ metadata }: Pod): boolean => metadata.labels?.[hashLabel] === snapshot.hash
   const newest = running.find(isNew)
   const oldest = running.find(pod => !isNew(pod))
   const surplus = running.filter(pod => pod !== newest && pod !== oldest)
-  if (newest === undefined || oldest === undefined) return surplus
-  return isPodReady(oldest) && !isAvailable(snapshot, newest) ? surplus : [...surplus, oldest]
+  if (newest === undefined || oldest === undefined) return { surplus }
+  return isPodReady(oldest) && !isAvailable(snapshot, newest) ? { surplus } : { surplus, replaced: oldest }
 }
 
 /** Plans the next step of a rolling update. Call this only when `planDaemonPods` has nothing to do. */
-export function planDaemonUpdate(snapshot: DaemonSetSnapshot): Omit<DaemonSetPlan, 'terminated'> {
+export function planDaemonUpdate(snapshot: DaemonSetSnapshot): DaemonSetUpdate {
   const { set, nodes } = snapshot
   if (set.spec.updateStrategy?.type !== 'RollingUpdate') return { create: [], remove: [] }
   const desired = nodes.filter(node => checkNodeEligibility(node, set).shouldRun)
@@ -112,7 +125,7 @@ function planReplacement(
   snapshot: DaemonSetSnapshot,
   nodePods: readonly NodePods[],
   maxUnavailable: number
-): Omit<DaemonSetPlan, 'terminated'> {
+): DaemonSetUpdate {
   let unavailable = 0
   const unavailableOldPods: Pod[] = []
   const candidates: Pod[] = []
@@ -136,7 +149,7 @@ function planSurge(
   nodePods: readonly NodePods[],
   maxSurge: number,
   desired: readonly Node[]
-): Omit<DaemonSetPlan, 'terminated'> {
+): DaemonSetUpdate {
   const desiredNodeNames = new Set(desired.map(({ metadata }) => metadata.name))
   const create: string[] = []
   const candidates: string[] = []

@@ -48,7 +48,13 @@ export class NodeVacancies {
   }
 }
 
-export function explainDeletion({ set, hash }: DaemonSetSnapshot, pod: Pod, nodeOf: NodeLookup): Why {
+/** `isDuplicate` is set if the plan deletes the pod in favour of another one that is no newer. */
+export function explainDeletion(
+  { set, hash }: DaemonSetSnapshot,
+  pod: Pod,
+  nodeOf: NodeLookup,
+  isDuplicate: boolean
+): Why {
   const name = nameInSentence(set)
   const nodeName = targetNodeOf(pod) ?? ''
   const node = nodeOf(nodeName)
@@ -67,14 +73,15 @@ export function explainDeletion({ set, hash }: DaemonSetSnapshot, pod: Pod, node
     return isCurrent ? { reason, causes: [lastChangeOf(node, isSelected ? 'NoExecute' : 'labels')] } : { reason }
   }
   if (isPodTerminal(pod)) return explainTerminalPod(pod)
-  if (isCurrent || set.spec.updateStrategy?.type !== 'RollingUpdate')
-    return { reason: `${name} had another pod on ${nodeName}` }
+  if (isDuplicate) return { reason: `${name} had another pod on ${nodeName}` }
   // The second cause is the same write as the first, unless the update was held back at first.
   const causes = [lastChangeOf(set, 'template'), lastChangeOf(set, 'template', 'updateStrategy')]
   return { reason: `it had an old pod template of ${name}`, causes }
 }
 
-export function holdOfDaemonSet({ set, pods, hash, nowMs }: DaemonSetSnapshot): Hold | undefined {
+export function holdOfDaemonSet({ set, pods, nodes, hash, nowMs }: DaemonSetSnapshot): Hold | undefined {
+  if (pods.length === 0 && !nodes.some(node => checkNodeEligibility(node, set).shouldRun))
+    return { text: 'runs no pods for {}, because it selects no node whose taints it tolerates' }
   const { minReadySeconds = 0, updateStrategy } = set.spec
   const isUpdating = pods.some(pod => isPodActive(pod) && !isUpdated(pod, set, hash))
   if (isUpdating && updateStrategy?.type !== 'RollingUpdate')

@@ -133,7 +133,8 @@ class DaemonSetController {
     const vacancies = keepsHistory ? this.#vacanciesOf(set).update(snapshot, create, nodeOf) : undefined
     const buildPod = (index: number) => buildDaemonPod(set, nodes[index] as string, snapshot.hash)
     // The reasons rest on the nodes as the plan saw them, so they are computed before any request.
-    const removals = new Map(remove.slice(0, burstPods).map(pod => [pod, explainDeletion(snapshot, pod, nodeOf)]))
+    const explain = (pod: Pod) => explainDeletion(snapshot, pod, nodeOf, plan.duplicates.has(pod))
+    const removals = new Map(remove.slice(0, burstPods).map(pod => [pod, explain(pod)]))
     const created = yield* this.#podControl.create(
       set,
       nodes.length,

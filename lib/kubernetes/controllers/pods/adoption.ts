@@ -15,6 +15,8 @@ import {
 import type { ControllerScope } from '../controller-framework.js'
 import { nameInSentence, type Why } from '../reasons.js'
 
+type SelectingOwner = ApiObject & { readonly spec: { readonly selector: LabelSelector } }
+
 export interface AdoptionPlan<T> {
   readonly keep: readonly T[]
   readonly adopt: readonly T[]
@@ -26,7 +28,7 @@ export interface AdoptionPlan<T> {
  * selector.
  */
 export function planAdoption<T extends ApiObject>(
-  owner: ApiObject & { readonly spec: { readonly selector: LabelSelector } },
+  owner: SelectingOwner,
   objects: Iterable<T>,
   isMember: (object: T) => boolean = () => true
 ): AdoptionPlan<T> {
@@ -50,7 +52,7 @@ export function planAdoption<T extends ApiObject>(
  */
 export function* applyAdoptionPlan<T extends ApiObject>(
   scope: ControllerScope,
-  owner: ApiObject,
+  owner: SelectingOwner,
   ownerResource: Resource,
   resource: Resource<T>,
   plan: AdoptionPlan<T>,
@@ -93,7 +95,13 @@ export function* applyAdoptionPlan<T extends ApiObject>(
   return owned
 }
 
-function explainRelease(owner: ApiObject, object: ApiObject): Why {
+export function explainRelease(owner: SelectingOwner, object: ApiObject): Why {
+  // Only a StatefulSet has a second test for its members.
+  if (matchesLabels(selectorOf(owner.spec.selector), object.metadata.labels))
+    return {
+      reason: `its name was not that of a replica of ${nameInSentence(owner)}`,
+      causes: [lastChangeOf(object, 'owner')]
+    }
   const reason = `its labels did not match the selector of ${nameInSentence(owner)}`
   // Only a ReplicationController's selector can change. For other kinds, the object must have changed.
   return owner.kind === 'ReplicationController'

@@ -6,7 +6,7 @@
 // pkg/controller/history).
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type Informer, indexers, type Resource, resources, type WorkQueue } from '../../client/index.js'
+import { type ApiError, type Informer, indexers, type Resource, resources, type WorkQueue } from '../../client/index.js'
 import type { ControllerRevision, PodTemplateSpec } from '../../kinds/index.js'
 import {
   type ApiObject,
@@ -22,7 +22,7 @@ import {
   withSortedKeys
 } from '../../object/index.js'
 import type { ControllerScope } from '../controller-framework.js'
-import { nameInSentence } from '../reasons.js'
+import { holdOfFailedRequest, nameInSentence } from '../reasons.js'
 import { applyAdoptionPlan, planAdoption } from './adoption.js'
 import { byCreation } from './pod-status-predicates.js'
 import { templateHash } from './template-hash.js'
@@ -119,7 +119,13 @@ export class RevisionHistory<T extends RevisionOwner> {
         : { ...matching, revision: number }
     if (changed === undefined) return yield* this.#create(owner, number, collisionCount)
     const updated = yield* this.#scope.client.update(resources.controllerRevisions, changed)
-    return updated.ok ? { revision: updated.value, collisionCount } : undefined
+    return updated.ok ? { revision: updated.value, collisionCount } : this.#publishFailure(owner, updated.error)
+  }
+
+  /** The owner's sync ends here, so its earlier hold would otherwise remain. */
+  #publishFailure(owner: T, error: ApiError): undefined {
+    if (error.reason !== 'Conflict')
+      this.#scope.holds.set(owner, holdOfFailedRequest('cannot write the ControllerRevision of {}', error))
   }
 
   *remove(owner: T, revisions: readonly ControllerRevision[]): Flow<boolean> {
@@ -141,7 +147,7 @@ export class RevisionHistory<T extends RevisionOwner> {
       const desired = this.#buildRevision(owner, number, collisionCount)
       const created = yield* client.create(resources.controllerRevisions, desired)
       if (created.ok) return { revision: created.value, collisionCount }
-      if (created.error.reason !== 'AlreadyExists') return undefined
+      if (created.error.reason !== 'AlreadyExists') return this.#publishFailure(owner, created.error)
       const found = yield* client.get(resources.controllerRevisions, desired.metadata)
       if (!found.ok) return undefined
       // Use a matching revision regardless of its owner. Creating one under a different name would replace all pods

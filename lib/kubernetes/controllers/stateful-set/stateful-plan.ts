@@ -91,9 +91,7 @@ export function planSteps(
     .map((pod): StatefulSetStep => ({ do: 'own', pod }))
   const [highest] = condemned
   if (isOrdered && highest !== undefined) {
-    const mustWait =
-      isBeingDeleted(highest) ||
-      (isMissingOrUnavailable(highest) && highest !== condemned.findLast(isMissingOrUnavailable))
+    const mustWait = isBeingDeleted(highest) || findScaleDownBlocker(snapshot, condemned) !== undefined
     return [...replicaPhases, ownerSteps, mustWait ? [] : toDeleteSteps([highest])]
   }
   // Terminal pods are already deleted in the first phase.
@@ -104,6 +102,14 @@ export function planSteps(
     toDeleteSteps(condemned.filter(pod => !isBeingDeleted(pod))),
     toDeleteSteps(outdated)
   ]
+}
+
+/** An ordered StatefulSet deletes an unavailable excess pod only if no excess pod below it is unavailable too. */
+export function findScaleDownBlocker(snapshot: StatefulSetSnapshot, condemned: readonly Pod[]): Pod | undefined {
+  const [highest] = condemned
+  if (highest === undefined || !isUnavailable(snapshot, highest)) return undefined
+  const lowest = condemned.findLast(pod => isUnavailable(snapshot, pod))
+  return lowest === highest ? undefined : lowest
 }
 
 const toDeleteSteps = (pods: readonly Pod[]): StatefulSetStep[] => pods.map(pod => ({ do: 'delete', pod }))

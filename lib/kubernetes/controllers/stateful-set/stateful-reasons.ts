@@ -7,8 +7,8 @@ import { type ApiObject, isBeingDeleted, type ObjectMeta } from '../../object/in
 import { explainTerminalPod, removalOf } from '../pods/pod-departures.js'
 import { describeAwaitedPod } from '../pods/pod-holds.js'
 import { isPodTerminal } from '../pods/pod-status-predicates.js'
-import { nameInSentence, objectOf, type Why, withoutRejectedName } from '../reasons.js'
-import { assignSlots, isUnavailable, type StatefulSetSnapshot } from './stateful-plan.js'
+import { type Failure, holdOfFailedRequest, nameInSentence, objectOf, type Why } from '../reasons.js'
+import { assignSlots, findScaleDownBlocker, isUnavailable, type StatefulSetSnapshot } from './stateful-plan.js'
 import { isInOrdinalRange, ordinalOf, revisionOf, startOrdinalOf } from './stateful-pod.js'
 
 const describeWish = (set: StatefulSet): string =>
@@ -70,8 +70,8 @@ export function explainClaimOwner(set: StatefulSet, pod: Pod): Why {
   }
 }
 
-export const holdOfFailedCreation = (podName: string, error: string, waitsFor: readonly ApiObject[] = []): Hold => ({
-  text: `cannot create pod ${podName}: ${withoutRejectedName(error)}`,
+export const holdOfFailedCreation = (podName: string, failure: Failure, waitsFor: readonly ApiObject[] = []): Hold => ({
+  ...holdOfFailedRequest(`cannot create pod ${podName}`, failure),
   waitsFor
 })
 
@@ -94,6 +94,12 @@ export function holdOfStatefulSet(
   }
   const leaving = condemned.find(isBeingDeleted)
   if (leaving !== undefined) return { text: `waits until ${describeAwaitedPod(leaving)}`, waitsFor: [leaving] }
+  const blocker = set.spec.podManagementPolicy === 'Parallel' ? undefined : findScaleDownBlocker(snapshot, condemned)
+  if (blocker !== undefined)
+    return {
+      text: `does not scale {} down until ${describeAwaitedPod(blocker, set.spec.minReadySeconds)}`,
+      waitsFor: [blocker]
+    }
   return holdOfUpdate(snapshot)
 }
 
@@ -105,8 +111,11 @@ function holdOfUnavailablePod({ set, current, update }: StatefulSetSnapshot, pod
   // ready.
   const isAbandoned = ![current, update].some(({ metadata }) => metadata.name === revisionOf(pod))
   if (!isAbandoned || isBeingDeleted(pod) || isPodTerminal(pod)) return { text, waitsFor: [pod] }
+  const partition = set.spec.updateStrategy?.rollingUpdate?.partition ?? 0
+  const isHeldBack = (ordinalOf(pod, set) ?? 0) - startOrdinalOf(set) < partition
+  const outcome = isHeldBack ? 'is replaced' : 'gets the present one'
   return {
-    text: `${text}. That pod has an earlier template, and gets the present one only if you delete it`,
+    text: `${text}. That pod has an earlier template, and ${outcome} only if you delete it`,
     waitsFor: [pod]
   }
 }

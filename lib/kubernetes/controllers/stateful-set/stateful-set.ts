@@ -1,7 +1,7 @@
 // The StatefulSet controller manages pods that have stable names, an order and their own volumes. This file makes the
 // API calls. The decisions are in `stateful-plan.ts` and `stateful-pod.ts`.
 
-import type { Flow } from '../../../runtime/actor/index.js'
+import type { Cause, Flow } from '../../../runtime/actor/index.js'
 import {
   type ApiResult,
   type EventRecorder,
@@ -19,6 +19,7 @@ import { RevisionHistory, surplusRevisions } from '../pods/controller-revisions.
 import { OwnedPods } from '../pods/owned-pods.js'
 import { type NewPod, slowStartBatchSizes } from '../pods/pod-control.js'
 import { nextAvailableMs } from '../pods/pod-status-predicates.js'
+import { type Failure, holdOfFailedRequest } from '../reasons.js'
 import {
   buildActionEvent,
   conflictingControllerMessage,
@@ -64,8 +65,8 @@ class StatefulSetController {
   readonly #claims
   readonly #history
   readonly #predecessors = new Map<string | undefined, Predecessors>() // Keyed by the StatefulSet's UID.
-  /** Why the running sync of a StatefulSet could not create a pod, by the StatefulSet's UID. */
-  readonly #creationFailures = new Map<string | undefined, Hold>()
+  /** Why the running sync of a StatefulSet could not create or delete a pod, by the StatefulSet's UID. */
+  readonly #failures = new Map<string | undefined, Hold>()
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
@@ -143,8 +144,8 @@ class StatefulSetController {
 
   #publishHold(snapshot: StatefulSetSnapshot): void {
     const { set } = snapshot
-    const failure = this.#creationFailures.get(set.metadata.uid)
-    this.#creationFailures.delete(set.metadata.uid)
+    const failure = this.#failures.get(set.metadata.uid)
+    this.#failures.delete(set.metadata.uid)
     if (this.#scope.ctx.keepsHistory)
       this.#scope.holds.set(set, failure ?? holdOfStatefulSet(snapshot, name => this.#findStaleClaim(set, name)))
   }
@@ -207,16 +208,13 @@ class StatefulSetController {
     )
     if (claimError !== undefined) {
       const claims = this.#claimsOf(set, name).flatMap(({ existing }) => existing ?? [])
-      this.#creationFailures.set(
-        set.metadata.uid,
-        holdOfFailedCreation(name, claimError, claims.filter(isBeingDeleted))
-      )
-      this.#recordAction(set, { verb: 'create', pod: name, error: claimError })
+      this.#failures.set(set.metadata.uid, holdOfFailedCreation(name, claimError, claims.filter(isBeingDeleted)))
+      this.#recordAction(set, { verb: 'create', pod: name, error: claimError.message })
       return false
     }
     const result = yield* this.#scope.client.create(resources.pods, pod)
     if (result.ok) this.#predecessorsOf(set).add(set, result.value)
-    else this.#creationFailures.set(set.metadata.uid, holdOfFailedCreation(name, result.error.message))
+    else this.#failures.set(set.metadata.uid, holdOfFailedCreation(name, result.error))
     // The pod already exists, but the informer has not seen it yet.
     if (!result.ok && result.error.reason === 'AlreadyExists') return false
     this.#recordAction(set, { verb: 'create', pod: name, error: errorMessageOf(result) })
@@ -227,6 +225,8 @@ class StatefulSetController {
     const uid = pod.metadata.uid ?? ''
     const result = yield* this.#scope.client.delete(resources.pods, pod.metadata, { preconditions: { uid } })
     if (!result.ok && result.error.reason === 'NotFound') return true
+    if (!result.ok)
+      this.#failures.set(set.metadata.uid, holdOfFailedRequest(`cannot delete pod ${pod.metadata.name}`, result.error))
     this.#recordAction(set, { verb: 'delete', pod: pod.metadata.name ?? '', error: errorMessageOf(result) })
     return result.ok
   }
@@ -267,10 +267,11 @@ class StatefulSetController {
   }
 
   /**
-   * Creates the pod's missing claims. Returns an error message if any claim could not be created or is being deleted.
+   * Creates the pod's missing claims. Returns a failure if any claim could not be created or is being deleted.
    */
-  *#createMissingClaims(set: StatefulSet, pod: string): Flow<string | undefined> {
+  *#createMissingClaims(set: StatefulSet, pod: string): Flow<Failure | undefined> {
     const errors: string[] = []
+    const causes: Cause[] = []
     for (const { desired, existing } of this.#claimsOf(set, pod)) {
       const { name = '' } = desired.metadata
       if (existing !== undefined) {
@@ -282,9 +283,12 @@ class StatefulSetController {
       const result = yield* this.#scope.client.create(resources.persistentVolumeClaims, desired)
       if (!result.ok && result.error.reason === 'AlreadyExists') continue
       this.#recordAction(set, { verb: 'create', pod, claim: name, error: errorMessageOf(result) })
-      if (!result.ok) errors.push(`failed to create PVC ${name}: ${result.error.message}`)
+      if (result.ok) continue
+      errors.push(`failed to create PVC ${name}: ${result.error.message}`)
+      causes.push(...(result.error.causes ?? []))
     }
-    return joinErrors(errors)
+    const message = joinErrors(errors)
+    return message === undefined ? undefined : { message, causes }
   }
 
   *#updateClaimOwners(set: StatefulSet, pod: Pod): Flow<boolean> {
@@ -307,7 +311,7 @@ class StatefulSetController {
   *#updatePod(set: StatefulSet, pod: Pod): Flow<boolean> {
     const name = pod.metadata.name ?? ''
     const desired = withIdentityAndStorage(pod, set)
-    let error = desired.spec === pod.spec ? undefined : yield* this.#createMissingClaims(set, name)
+    let error = desired.spec === pod.spec ? undefined : (yield* this.#createMissingClaims(set, name))?.message
     if (error === undefined && !(yield* this.#updateClaimOwners(set, pod))) return false
     if (error === undefined && desired !== pod) {
       const result = yield* this.#scope.client.update(resources.pods, desired)

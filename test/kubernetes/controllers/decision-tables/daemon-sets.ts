@@ -12,6 +12,7 @@ import {
   checkNodeEligibility,
   targetNodeOf
 } from '../../../../lib/kubernetes/controllers/daemon-set/daemon-pod.js'
+import { explainDeletion, holdOfDaemonSet } from '../../../../lib/kubernetes/controllers/daemon-set/daemon-reasons.js'
 import type { DaemonSet, Node, Pod, Taint } from '../../../../lib/kubernetes/kinds/index.js'
 import { nowMs, pod } from './fixture-objects.js'
 
@@ -198,4 +199,20 @@ t.test('the status of a DaemonSet counts its scheduled, ready and updated pods',
       want,
       `the status for the nodes "${nodes}" and the pods "${pods}"`
     )
+})
+
+t.test('a DaemonSet tells a duplicate from a pod that its update replaces', async t => {
+  const reasonsOf = (snapshot: DaemonSetSnapshot) => {
+    const { remove, duplicates } = planDaemonPods(snapshot, () => true)
+    return remove.map(pod => explainDeletion(snapshot, pod, () => snapshot.nodes[0], duplicates.has(pod)).reason)
+  }
+  t.strictSame(reasonsOf(view(daemonSet(), 'a', 'ao aoo')), ['DaemonSet d had another pod on a'])
+  t.strictSame(reasonsOf(view(daemonSet(0, 1), 'a', 'ao a')), ['it had an old pod template of DaemonSet d'])
+})
+
+t.test('a DaemonSet without an eligible node says so', async t => {
+  t.equal(
+    holdOfDaemonSet(view(daemonSet(), 'A', ''))?.text,
+    'runs no pods for {}, because it selects no node whose taints it tolerates'
+  )
 })

@@ -2,6 +2,7 @@
 // DaemonSets use too.
 
 import t from 'tap'
+import { explainRelease } from '../../../../lib/kubernetes/controllers/pods/adoption.js'
 import { planRevision, surplusRevisions } from '../../../../lib/kubernetes/controllers/pods/controller-revisions.js'
 import {
   buildActionEvent,
@@ -22,6 +23,7 @@ import {
   ordinalOf,
   withIdentityAndStorage
 } from '../../../../lib/kubernetes/controllers/stateful-set/stateful-pod.js'
+import { holdOfStatefulSet } from '../../../../lib/kubernetes/controllers/stateful-set/stateful-reasons.js'
 import type {
   ControllerRevision,
   PersistentVolumeClaim,
@@ -342,4 +344,18 @@ t.test('a ControllerRevision is reused for an equal template, and pruned beyond 
     surplusRevisions(statefulSet(1, { revisionHistoryLimit: limit }), old, candidate => candidate.metadata.name === 'b')
   // biome-ignore format: one thought
   t.strictSame([0, 1, 2, 3, -1].map(limit => surplus(limit).map(({ metadata }) => metadata.name).join('')), ['ac', 'ac', 'a', '', ''])
+})
+
+t.test('a StatefulSet names the pod that blocks its scale-down, and respects its partition', async t => {
+  const holdOf = (snapshot: StatefulSetSnapshot) => holdOfStatefulSet(snapshot, () => undefined)?.text
+  t.equal(holdOf(view(statefulSet(1), '0 1r 2r')), 'does not scale {} down until pod web-1 is ready')
+  const partitioned = statefulSet(2, { updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: 1 } } })
+  t.match(
+    holdOf({ ...view(partitioned, '0or 1'), current: revision('middle', 1) }),
+    'That pod has an earlier template, and is replaced only if you delete it'
+  )
+})
+
+t.test('a pod that is released because of its name is not said to have the wrong labels', async t => {
+  t.equal(explainRelease(statefulSet(1), pod('stray')).reason, 'its name was not that of a replica of StatefulSet web')
 })
