@@ -51,6 +51,8 @@ export class PodHistory {
   #isStarting = false // True from the start of a container until the pod is reported ready.
   #probeFailures: Map<string, ProbeFailure> | undefined // Keyed by `container/kind`.
   #startErrors: Map<string, string> | undefined // Keyed by container.
+  /** For each container whose last run this kubelet has killed, the reason for that. */
+  #stops: Map<string, Attribution> | undefined
   #killedRuns: Set<string> | undefined
   #sandboxProblem: string | undefined
 
@@ -91,6 +93,7 @@ export class PodHistory {
   started({ name }: Container): void {
     this.#isStarting = true
     this.#startErrors?.delete(name)
+    this.#stops?.delete(name)
     for (const key of this.#probeFailures?.keys() ?? [])
       if (key.startsWith(`${name}/`)) this.#probeFailures?.delete(key)
   }
@@ -103,7 +106,9 @@ export class PodHistory {
 
   stopping({ container, stopReason }: ContainerStop): void {
     if (stopReason === 'pod') return // The end of the whole pod has its own cause.
-    this.decide(`killed the container ${container.name} of {}`, this.#stopAttribution(container, stopReason))
+    const why = this.#stopAttribution(container, stopReason)
+    this.#stops = (this.#stops ?? new Map()).set(container.name, why)
+    this.decide(`killed the container ${container.name} of {}`, why)
   }
 
   #stopAttribution({ name, image }: Container, stopReason: Exclude<ContainerStop['stopReason'], 'pod'>): Attribution {
@@ -185,7 +190,9 @@ export class PodHistory {
   }
 
   #probeAttribution(name: string, kind: ProbeKind): Attribution {
-    const { detail = '', threshold = 1, causes = [] } = this.#probeFailures?.get(`${name}/${kind}`) ?? {}
+    const failure = this.#probeFailures?.get(`${name}/${kind}`)
+    if (failure === undefined) return { reason: `its ${kind} probe had not passed`, causes: [] }
+    const { detail, threshold, causes } = failure
     return { reason: `its ${kind} probe had failed ${formatTimes(threshold)}${detail}`, causes }
   }
 
@@ -231,11 +238,17 @@ export class PodHistory {
     return gate && { text: `does not report {} as ready until its readiness gate ${gate.conditionType} is True` }
   }
 
+  #backOffHold(name: string): Hold {
+    const wait = `waits before it restarts the container ${name} of {}`
+    const stop = this.#stops?.get(name)
+    if (stop === undefined) return { text: `${wait}, which keeps exiting (CrashLoopBackOff)` }
+    return { text: `${wait} (CrashLoopBackOff). It killed that container, because ${stop.reason}`, causes: stop.causes }
+  }
+
   #containerHold(container: Container, { run, waiting, ready, started }: ContainerView): Hold | undefined {
     const { pod } = this.#owner
     const { name } = container
-    if (waiting?.reason === 'CrashLoopBackOff')
-      return { text: `waits before it restarts the container ${name} of {}, which keeps exiting (CrashLoopBackOff)` }
+    if (waiting?.reason === 'CrashLoopBackOff') return this.#backOffHold(name)
     if (waiting !== undefined) {
       const detail = this.#startErrors?.get(name) ?? waiting.message ?? ''
       const text = `cannot start the container ${name} of {} (${waiting.reason}): ${detail}`

@@ -221,3 +221,26 @@ t.test('a rebooted kubelet’s list counts as stale only if it has a pod that ha
   t.match(sentencesOf(answer).join(' '), 'control-0/apiserver had listed it from a stale cache')
   t.ok(answer.faults.includes('api-2'))
 })
+
+t.test('a container that its liveness probe keeps killing is not said to exit', async t => {
+  const cluster = new ExplainedCluster({ nodes: 1, stores: 1 })
+  cluster.runPod('probed', container({ livenessProbe: { exec: { command: ['true'] }, periodSeconds: 1 } }))
+  cluster.inject('fail-probe', 'pod/probed', { probe: 'liveness', id: 'probe' })
+  cluster.until('it backs off', () => waitsOf(cluster.why('pod/probed')).includes('CrashLoopBackOff'))
+  t.match(cluster.why('pod/probed').waiting, [
+    { text: /It killed that container, because its liveness probe had failed 3 times/, steps: [{ fault: 'probe' }] }
+  ])
+})
+
+t.test('a fault that exhausts one resource is not blamed for a lack of another', async t => {
+  const cluster = new ExplainedCluster({ nodes: 1, stores: 1 })
+  cluster.runPod('hungry', { tolerations: [{ operator: 'Exists' }] })
+  cluster.request('PATCH', `${inDefault}/pods/hungry`, {
+    metadata: { annotations: { 'kabuki.dev/memory-usage': '1Ti' } }
+  })
+  cluster.inject('exhaust', ['worker-1', 'pids'])
+  cluster.wait(15)
+  const { text, faults } = cluster.why('pod/hungry')
+  t.match(text.replace(/\s+/g, ' '), 'its node was low on memory')
+  t.strictSame(faults, [])
+})

@@ -102,7 +102,8 @@ export class Evictor {
     const { pods, used, bytes } = yield* this.#measure(false)
     const exceeded = findShortfalls(this.#capacity, used)
     const pressures = exceeded.map(({ threshold }) => threshold.pressure)
-    if (exceeded.length > 0) pressure.isFromFault = Object.values(this.#externalUsage).some(amount => amount > 0)
+    for (const { threshold } of exceeded)
+      pressure.setFromFault(threshold.pressure, this.#externalUsage[threshold.name] > 0)
     if (pressure.observe(pressures, ctx.clusterMs)) onStatusChange()
     if (this.#evictOverStorageLimit(pods, bytes)) return undefined
     const [first] = exceeded

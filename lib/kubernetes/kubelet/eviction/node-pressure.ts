@@ -19,8 +19,8 @@ export const pressureTransitionMs = 300_000
 
 export class NodePressure {
   isShuttingDown = false
-  /** Whether the last pressure was observed while a fault exhausted that resource. */
-  isFromFault = false
+  /** The pressures that were last observed while a fault exhausted their resource. */
+  readonly #fromFault = new Set<Pressure>()
   readonly #seenAtMs = new Map<Pressure, number>()
 
   /** Records the observed pressures. Returns true if the node's set of problems changed. */
@@ -28,6 +28,11 @@ export class NodePressure {
     const before = this.problems(nowMs).join()
     for (const pressure of pressures) this.#seenAtMs.set(pressure, nowMs)
     return this.problems(nowMs).join() !== before
+  }
+
+  setFromFault(pressure: Pressure, isFromFault: boolean): void {
+    if (isFromFault) this.#fromFault.add(pressure)
+    else this.#fromFault.delete(pressure)
   }
 
   /** Returns the active pressures in upstream's order of node conditions. */
@@ -44,7 +49,7 @@ export class NodePressure {
   /** Returns the fault behind a problem of this machine, if there is one. */
   causesOf(problem: NodeProblem, machine: string): Cause[] {
     if (problem === 'shutdown') return [{ type: 'machineFault', machine, action: 'shutdown' }]
-    return this.isFromFault ? [{ type: 'machineFault', machine, action: 'exhaust' }] : []
+    return this.#fromFault.has(problem) ? [{ type: 'machineFault', machine, action: 'exhaust' }] : []
   }
 
   /** Returns a rejection if shutdown or resource pressure prevents the pod from starting on this node. */

@@ -4,14 +4,7 @@
 //
 // Like upstream's kubelet, the agent registers only once per start and does not recreate a Node that has been deleted.
 
-import {
-  type Attribution,
-  because,
-  type Flow,
-  type FlowHandle,
-  sleep,
-  unattributed
-} from '../../../runtime/actor/index.js'
+import { type Attribution, because, type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import {
   type ApiClient,
   type ClientContext,
@@ -21,7 +14,7 @@ import {
   resources
 } from '../../client/index.js'
 import type { Node } from '../../kinds/index.js'
-import { findCondition, formatMicroTime } from '../../object/index.js'
+import { formatMicroTime } from '../../object/index.js'
 import type { ContainerRuntime } from '../container-runtime-interface.js'
 import type { NodePressure, NodeProblem } from '../eviction/node-pressure.js'
 import {
@@ -40,6 +33,7 @@ import {
   withRuntime
 } from './build-node-status-and-lease.js'
 import { HeartbeatHistory } from './heartbeat-history.js'
+import { attributeNodeStatus } from './status-reasons.js'
 
 /** The intervals of a node's periodic work, in cluster time. */
 export interface NodeIntervals {
@@ -230,14 +224,9 @@ export class NodeAgent {
     return result.ok
   }
 
-  #attributeStatus({ status }: Node, problems: readonly NodeProblem[]): Attribution {
+  #attributeStatus(node: Node, problems: readonly NodeProblem[]): Attribution {
     const { pressure, facts } = this.#options
-    const problem = problems.at(-1)
-    if (findCondition(status?.conditions, 'Ready')?.status === 'Unknown')
-      return { reason: 'it could reach the API again', causes: [] }
-    if (problem === undefined) return unattributed
-    const reason = problem === 'shutdown' ? 'the machine was shutting down' : 'an eviction threshold had been reached'
-    return { reason, causes: pressure.causesOf(problem, facts.name) }
+    return attributeNodeStatus(node, problems, problem => pressure.causesOf(problem, facts.name))
   }
 
   *#maintainLease(): Flow<void> {
