@@ -3,7 +3,7 @@
 
 import { formatCount } from '../../../runtime/std/index.js'
 import type { Pod, PodDisruptionBudget } from '../../kinds/index.js'
-import { historyNameOf } from '../../object/index.js'
+import { findCondition, historyNameOf } from '../../object/index.js'
 import type { ServerContext } from '../context/actor-protocol.js'
 
 const intervalMs = 60_000
@@ -33,13 +33,16 @@ export function recordRefusedEviction(ctx: ServerContext, pod: Pod, budgets: rea
   ctx.recordDecision(name, 'refused to evict {}', { reason: describeBudgets(budgets), causes })
 }
 
-function describeBudgets([budget, second]: readonly PodDisruptionBudget[]): string {
+export function describeBudgets([budget, second]: readonly PodDisruptionBudget[]): string {
   const { metadata, status } = budget as PodDisruptionBudget
   if (second !== undefined)
     return `the PodDisruptionBudgets ${metadata.name} and ${second.metadata.name} both selected it`
   const name = `PodDisruptionBudget ${metadata.name}`
   if (status === undefined || (status.observedGeneration ?? 0) < (metadata.generation ?? 0))
     return `disruption-controller had not processed ${name} yet`
+  // The counts are then left over from an earlier sync.
+  if (findCondition(status.conditions, 'DisruptionAllowed')?.reason === 'SyncFailed')
+    return `disruption-controller could not count the pods of ${name}`
   if (status.currentHealthy > status.desiredHealthy || status.desiredHealthy === 0)
     return `${name} allowed no more disruptions`
   return `${name} needed ${formatCount(status.desiredHealthy, 'healthy pod')} and had ${status.currentHealthy}`

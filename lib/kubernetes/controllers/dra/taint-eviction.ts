@@ -61,11 +61,21 @@ const ruleEvictionTimeMs = (
       .map(allocated => evictionTimeMs(taint, allocated.tolerations))
   )
 
-/** Without a rule, the taint comes from the device's driver. */
-function explainEviction(rule: DeviceTaintRule | undefined): Why {
-  if (rule === undefined)
-    return { reason: 'its device had a NoExecute taint from its driver, which it did not tolerate' }
-  const reason = `${nameInSentence(rule)} tainted its device with ${rule.spec.taint.key}:NoExecute, which it did not tolerate`
+/** The time at which one taint evicts a pod. Without a rule, the taint comes from the device's driver. */
+interface TaintEviction {
+  readonly rule?: DeviceTaintRule
+  readonly taint: DeviceTaintRule['spec']['taint']
+  readonly atMs: number
+}
+
+export function explainEviction(evictions: readonly TaintEviction[], nowMs: number): Why {
+  const due = evictions.find(({ atMs }) => atMs <= nowMs)
+  if (due === undefined) return {}
+  const { rule, taint, atMs } = due
+  const isDelayed = atMs > evictionTimeMs(taint)
+  const toleration = isDelayed ? 'and its toleration had expired' : 'which it did not tolerate'
+  if (rule === undefined) return { reason: `its device had a NoExecute taint from its driver, ${toleration}` }
+  const reason = `${nameInSentence(rule)} tainted its device with ${taint.key}:NoExecute, ${toleration}`
   return { reason, causes: [lastChangeOf(rule, 'spec')] }
 }
 
@@ -153,10 +163,11 @@ class DeviceTaintEvictionController {
     const key = objectKey(pod.metadata)
     const devices = this.#devicesOf(pod)
     const rules = [...(this.#rules?.store.values() ?? [])].filter(rule => ruleEvictionTimeMs(rule, devices) < Infinity)
-    const driverEvictionTimes = devices.flatMap(({ driver, pool, device: name, tolerations }) => {
+    const driverEvictions = devices.flatMap(({ driver, pool, device: name, tolerations }) => {
       const found = this.#pools.published(`${driver}/${pool}`).find(({ device }) => device.name === name)
-      return found?.device.taints?.map(taint => evictionTimeMs(taint, tolerations)) ?? []
+      return found?.device.taints?.map(taint => ({ taint, atMs: evictionTimeMs(taint, tolerations) })) ?? []
     })
+    const driverEvictionTimes = driverEvictions.map(({ atMs }) => atMs)
     const delayMs =
       Math.min(...driverEvictionTimes, ...rules.map(rule => ruleEvictionTimeMs(rule, devices))) - ctx.clusterMs
     const { uid = '', deletionTimestamp } = pod.metadata
@@ -174,7 +185,8 @@ class DeviceTaintEvictionController {
       const marked = yield* client.patch(resources.pods, pod.metadata, { metadata: { uid }, status }, statusPatch)
       if (!marked.ok) return doneOrRetry(marked)
     }
-    const why = explainEviction(rules.find(rule => ruleEvictionTimeMs(rule, devices) <= ctx.clusterMs))
+    const ruleEvictions = rules.map(rule => ({ rule, taint: rule.spec.taint, atMs: ruleEvictionTimeMs(rule, devices) }))
+    const why = explainEviction([...ruleEvictions, ...driverEvictions], ctx.clusterMs)
     const deleted = yield* this.#scope.because(
       why,
       client.delete(resources.pods, pod.metadata, { preconditions: { uid } })

@@ -239,7 +239,7 @@ class NodeLifecycleController {
     if (this.#scope.gates.has('NodeControllerLeaseCircuitBreaker') && !(yield* this.#isLeaseCurrent(node))) return node
     const { name = '' } = node.metadata
     const silentMs = ctx.clusterMs - (this.#heartbeats.get(name)?.seenMs ?? ctx.clusterMs)
-    const why = attributeUnreachable(node, this.#leases.store.get(`${leaseNamespace}/${name}`), silentMs)
+    const why = attributeUnreachable(node, this.#leases.store.get(`${leaseNamespace}/${name}`), silentMs, ctx.clusterMs)
     const unreachable = { ...node, status: { ...node.status, conditions: [...conditions] } }
     const result = yield* this.#scope.because(why, client.updateStatus(resources.nodes, unreachable))
     return result.ok ? result.value : node // A failed write is retried in the next health check.
@@ -269,7 +269,7 @@ class NodeLifecycleController {
     if (semanticEqual(taints, node.spec?.taints)) return true
     const { uid, resourceVersion, name } = node.metadata
     const patch = { metadata: { uid, resourceVersion }, spec: { taints } }
-    const why = attributeTaints(node, taints, this.#zones.get(zoneOf(node))?.failed ?? [])
+    const why = attributeTaints(node, taints, this.#zones.get(zoneOf(node)))
     const result = yield* this.#scope.because(why, client.patch(resources.nodes, { name }, patch))
     const zone = this.#zones.get(zoneOf(node))
     // A failed write returns the token that it has spent, so that the retry does not wait for the rate limiter.

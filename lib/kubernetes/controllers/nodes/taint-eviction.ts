@@ -11,8 +11,9 @@ import type { Node, Pod, Taint } from '../../kinds/index.js'
 import { isBeingDeleted, objectKey, semanticEqual } from '../../object/index.js'
 import type { ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { markDisruptionTarget } from '../pods/disruption-target-condition.js'
+import type { Failure } from '../reasons.js'
 import { planEviction } from './eviction-plan.js'
-import { attributeEviction, holdOfEviction, taintEvictionAuthor } from './node-reasons.js'
+import { attributeEviction, holdOfEviction, holdOfFailedEviction, taintEvictionAuthor } from './node-reasons.js'
 
 interface PendingEviction {
   readonly metadata: Pod['metadata']
@@ -79,11 +80,17 @@ export class TaintEvictionController {
       return 'done'
     }
     this.#pendingEvictions.delete(key)
-    this.#scope.holds.set({ apiVersion: 'v1', kind: 'Pod', metadata: pending.metadata }, undefined)
+    const pod = { apiVersion: 'v1', kind: 'Pod', metadata: pending.metadata }
+    this.#scope.holds.set(pod, undefined)
     this.#scope.ctx.attribution = pending.why
     this.#recordEvent(pending, `Marking for deletion Pod ${key}`)
-    for (let attempts = 1; !(yield* this.#evict(pending)) && attempts < attemptsMax; attempts++)
+    let failure = yield* this.#evict(pending)
+    for (let attempts = 1; failure !== undefined && attempts < attemptsMax; attempts++) {
       yield* sleep('monotonic', retryMs)
+      failure = yield* this.#evict(pending)
+    }
+    if (failure !== undefined && this.#pods.store.get(key)?.metadata.uid === pod.metadata.uid)
+      this.#scope.holds.set(pod, holdOfFailedEviction(failure))
     return 'done'
   }
 
@@ -96,7 +103,7 @@ export class TaintEvictionController {
     const scheduledMs = this.#pendingEvictions.get(key)?.atMs
     const taints = noExecuteTaintsOf(node)
     const atMs = planEviction(pod, taints, scheduledMs, this.#scope.ctx.clusterMs)
-    this.#scope.holds.set(pod, isBeingDeleted(pod) ? undefined : holdOfEviction(node, taints, atMs))
+    this.#scope.holds.set(pod, isBeingDeleted(pod) ? undefined : holdOfEviction(pod, node, taints, atMs))
     if (atMs === scheduledMs) return
     this.#cancel(key)
     if (atMs !== undefined)
@@ -115,24 +122,24 @@ export class TaintEvictionController {
     this.#recorder.event({ apiVersion: 'v1', kind: 'Pod', namespace, name }, 'Normal', 'TaintManagerEviction', message)
   }
 
-  /** Makes one attempt. Returns false if it failed. */
-  *#evict({ metadata }: PendingEviction): Flow<boolean> {
+  /** Makes one attempt. Returns the failure, if there is one. */
+  *#evict({ metadata }: PendingEviction): Flow<Failure | undefined> {
     const { client } = this.#scope
     const found = yield* client.get(resources.pods, metadata, { failsFast: true })
-    if (!found.ok) return found.error.reason === 'NotFound'
+    if (!found.ok) return found.error.reason === 'NotFound' ? undefined : found.error
     const pod = found.value
-    if (pod.metadata.uid !== metadata.uid) return true
-    const marked = yield* markDisruptionTarget(
+    if (pod.metadata.uid !== metadata.uid) return undefined
+    const failure = yield* markDisruptionTarget(
       this.#scope,
       pod,
       'DeletionByTaintManager',
       'Taint manager: deleting due to NoExecute taint'
     )
-    if (!marked) return false
+    if (failure !== undefined) return failure
     const result = yield* client.delete(resources.pods, pod.metadata, {
       preconditions: { uid: pod.metadata.uid ?? '' }
     })
-    return result.ok || result.error.reason === 'NotFound' || result.error.reason === 'Conflict'
+    return result.ok || ['NotFound', 'Conflict'].includes(result.error.reason) ? undefined : result.error
   }
 }
 

@@ -93,13 +93,13 @@ class PodGcController {
   *#forceDelete({ pod, why }: PodToCollect): Flow<boolean> {
     const { client, ctx } = this.#scope
     if (!isPodTerminal(pod)) {
-      const isMarked =
+      const failure =
         why === 'orphaned'
           ? yield* markDisruptionTarget(this.#scope, pod, 'DeletionByPodGC', 'PodGC: node no longer exists', {
               phase: 'Failed'
             })
           : yield* markPodFailed(this.#scope, pod)
-      if (!isMarked) return false
+      if (failure !== undefined) return false
     }
     ctx.log('pod ended', { namespace: pod.metadata.namespace, name: pod.metadata.name, why })
     const deletion = { gracePeriodSeconds: 0, preconditions: { uid: pod.metadata.uid ?? '' } }

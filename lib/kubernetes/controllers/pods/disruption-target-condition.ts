@@ -1,14 +1,14 @@
 // Sets a pod's DisruptionTarget condition and phase, which record why the control plane is about to delete the pod.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { resources } from '../../client/index.js'
+import { type ApiError, resources } from '../../client/index.js'
 import type { Pod, PodStatus } from '../../kinds/index.js'
 import { findCondition, formatTime } from '../../object/index.js'
 import type { ControllerScope } from '../controller-framework.js'
 
 /**
- * Sets the DisruptionTarget condition. Returns false if the write failed and should be retried. A pod that no longer
- * exists counts as a success.
+ * Sets the DisruptionTarget condition. Returns the error if the write failed and should be retried. A pod that no
+ * longer exists counts as a success.
  */
 export function* markDisruptionTarget(
   scope: ControllerScope,
@@ -16,9 +16,9 @@ export function* markDisruptionTarget(
   reason: string,
   message: string,
   status: Partial<PodStatus> = {}
-): Flow<boolean> {
+): Flow<ApiError | undefined> {
   const existing = findCondition(pod.status?.conditions, 'DisruptionTarget')
-  if (existing?.status === 'True' && existing.reason === reason && Object.keys(status).length === 0) return true
+  if (existing?.status === 'True' && existing.reason === reason && Object.keys(status).length === 0) return undefined
   const { generation } = pod.metadata
   const observed = generation === undefined ? {} : { observedGeneration: generation }
   const lastTransitionTime = formatTime(scope.ctx.clusterMs)
@@ -27,10 +27,10 @@ export function* markDisruptionTarget(
 }
 
 /** Sets the phase to Failed, for a pod that has no kubelet to report a terminal phase. */
-export const markPodFailed = (scope: ControllerScope, pod: Pod): Flow<boolean> =>
+export const markPodFailed = (scope: ControllerScope, pod: Pod): Flow<ApiError | undefined> =>
   patchStatus(scope, pod, { phase: 'Failed' })
 
-function* patchStatus(scope: ControllerScope, pod: Pod, status: Partial<PodStatus>): Flow<boolean> {
+function* patchStatus(scope: ControllerScope, pod: Pod, status: Partial<PodStatus>): Flow<ApiError | undefined> {
   const { uid, generation } = pod.metadata
   const patch = {
     metadata: { uid },
@@ -40,5 +40,5 @@ function* patchStatus(scope: ControllerScope, pod: Pod, status: Partial<PodStatu
     type: 'strategic',
     subresource: 'status'
   })
-  return result.ok || result.error.reason === 'NotFound'
+  return result.ok || result.error.reason === 'NotFound' ? undefined : result.error
 }
