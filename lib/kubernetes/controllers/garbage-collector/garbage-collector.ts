@@ -295,11 +295,11 @@ class GarbageCollector {
   *#finishForeground(node: GraphNode, live: ApiObject): Flow<ReconcileResult> {
     const blocking = this.#graph.blockingDependentsOf(node.uid)
     this.#scope.holds.set(objectOfNode(node), holdOfForegroundDeletion(blocking))
-    if (blocking.length === 0)
-      return yield* this.#scope.because(
-        { reason: 'no dependent was left' },
-        this.#removeFinalizer(node, live, foregroundFinalizer)
-      )
+    if (blocking.length === 0) {
+      const isAlone = this.#graph.dependentsOf(node.uid).length === 0
+      const reason = isAlone ? 'no dependent was left' : 'no dependent with blockOwnerDeletion was left'
+      return yield* this.#scope.because({ reason }, this.#removeFinalizer(node, live, foregroundFinalizer))
+    }
     for (const dependent of blocking) if (!dependent.deletesDependents) this.#queue.add(dependent.uid)
     return 'done'
   }

@@ -85,11 +85,12 @@ class StorageProtectionController {
     const pods = yield* this.#scope.client.list(resources.pods, { namespace })
     if (!pods.ok) return 'retry'
     // Unscheduled pods do not count, because no node starts a pod whose claim is being deleted.
-    const user = pods.value.items.find(pod => (pod.spec.nodeName ?? '') !== '' && claimNamesOf(pod).includes(name))
+    const users = pods.value.items.filter(pod => claimNamesOf(pod).includes(name))
+    const user = users.find(pod => (pod.spec.nodeName ?? '') !== '')
     this.#scope.holds.set(claim, user && holdOfUsedClaim(claim, user))
     if (user !== undefined) return 'done'
     return yield* this.#scope.because(
-      { reason: 'no pod used it' },
+      { reason: users.length === 0 ? 'no pod used it' : 'only pods without a node used it' },
       this.#removeFinalizer(resources.persistentVolumeClaims, claim, claimFinalizer)
     )
   }
