@@ -48,5 +48,5 @@ steps:
   - name: "symptom: none of the three original ingesters is left"
     wait: { get: pods, selector: app=ingester, where: { spec.priority: 0 }, count: 0 }
   - why: deployment/ingester
-    contains: "had a higher priority, 1000 against 0"
+    contains: [created PriorityClass medium, "had a higher priority, 1000 against 0, from PriorityClass medium"]
   - delete: deployment/newcomer

@@ -137,8 +137,9 @@ t.test('a victim of preemption names the preemptor, whose binding follows from t
   cluster.request('POST', `${inDefault}/pods`, podOf('urgent', { containers, priorityClassName: 'high' }))
   cluster.wait(2)
   t.strictSame(cluster.steps('pod/victim'), [
+    'You created PriorityClass high.',
     'You created pod urgent.',
-    'scheduler deleted the pod, because pod urgent needed its place on worker-1 and had a higher priority, 1000 against 0.'
+    'scheduler deleted the pod, because pod urgent needed its place on worker-1 and had a higher priority, 1000 against 0, from PriorityClass high.'
   ])
   t.equal(
     cluster.waits('pod/urgent')[0],
@@ -147,8 +148,9 @@ t.test('a victim of preemption names the preemptor, whose binding follows from t
   cluster.inject('resume', 'worker-1/kubelet')
   cluster.wait(8)
   t.strictSame(cluster.steps('pod/urgent'), [
+    'You created PriorityClass high.',
     'You created the pod.',
-    'scheduler deleted pod victim, because pod urgent needed its place on worker-1 and had a higher priority, 1000 against 0.',
+    'scheduler deleted pod victim, because pod urgent needed its place on worker-1 and had a higher priority, 1000 against 0, from PriorityClass high.',
     'scheduler assigned the pod to NODE.'
   ])
   t.strictSame(cluster.waits('pod/urgent'), [])
@@ -210,4 +212,22 @@ t.test('a refused eviction is recorded once a minute, with the numbers of its bu
   cluster.patch(`${budgets}/web`, { spec: { minAvailable: 1 } })
   t.equal(evict(), 201)
   t.strictSame(cluster.steps(`pod/${name}`), ['You evicted the pod.'])
+})
+
+t.test('a finalizer that is removed although a pod still refers to the object says which pods count', async t => {
+  const cluster = new WorkloadCluster({ nodes: 1 })
+  const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
+  cluster.request('POST', `${inDefault}/persistentvolumeclaims`, { metadata: { name: 'data' }, spec })
+  const { uid } = cluster.request('POST', `${inDefault}/configmaps`, { metadata: { name: 'owner' } }).metadata
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid }]
+  cluster.request('POST', `${inDefault}/pods`, {
+    ...podOf('waiting', { volumes, nodeSelector: { disk: 'none' } }),
+    metadata: { name: 'waiting', ownerReferences, ...withFinalizer.metadata }
+  })
+  cluster.wait(3)
+  cluster.delete(`${inDefault}/persistentvolumeclaims/data`)
+  t.match(cluster.steps('pvc/data').at(-1), 'because only pods without a node used it')
+  cluster.delete(`${inDefault}/configmaps/owner`, { propagationPolicy: 'Foreground' })
+  t.match(cluster.steps('configmap/owner').at(-1), 'because no dependent with blockOwnerDeletion was left')
 })

@@ -41,9 +41,9 @@ export class PendingPodHolds implements PendingPodObserver {
     this.#holds.set(pod, undefined)
   }
 
-  reportError({ pod, uid }: PodInfo, message: string): void {
+  reportError({ pod, uid }: PodInfo, message: string, causes: readonly Cause[] | undefined): void {
     if (this.#core.queue.get(uid) !== undefined)
-      this.#holds.set(pod, { text: `failed to place {}, and will try again: ${message}` })
+      this.#holds.set(pod, { text: `failed to place {}, and will try again: ${message}`, causes })
   }
 
   reportUnschedulable({ pod, message }: UnschedulableDecision): void {

@@ -72,7 +72,8 @@ export class PodBinder {
     }
     core.bindFailed(pod.uid, ctx.clusterMs)
     if (isNotFound(result)) return // The pod was deleted, which the informer will report.
-    yield* reporter.reportError(pod, `binding rejected: running Bind plugin "DefaultBinder": ${result.error.message}`)
+    const { message, causes } = result.error
+    yield* reporter.reportError(pod, `binding rejected: running Bind plugin "DefaultBinder": ${message}`, causes)
   }
 
   /** Returns true if an extender bound the pod, false if the scheduler must bind it, or an extender's error message. */

@@ -1,6 +1,6 @@
 // Reports the results of scheduling to users, through Events and the status of pods.
 
-import type { Flow } from '../../../runtime/actor/index.js'
+import type { Cause, Flow } from '../../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, EventRecorder, isNotFound, resources } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { type Condition, setCondition } from '../../object/index.js'
@@ -10,7 +10,7 @@ import type { Scheduler } from '../scheduler.js'
 import type { UnschedulableDecision } from '../scheduling-attempt-result.js'
 
 type StatusPatch = { readonly conditions?: readonly Condition[]; readonly nominatedNodeName?: string }
-type ErrorListener = (pod: PodInfo, message: string) => void
+type ErrorListener = (pod: PodInfo, message: string, causes: readonly Cause[] | undefined) => void
 
 export class PodReporter {
   readonly #ctx: ClientContext
@@ -41,8 +41,8 @@ export class PodReporter {
   }
 
   /** Reports that an attempt failed because of an error, and not because no node fits. */
-  *reportError(pod: PodInfo, message: string): Flow<void> {
-    this.#onError(pod, message)
+  *reportError(pod: PodInfo, message: string, causes?: readonly Cause[]): Flow<void> {
+    this.#onError(pod, message, causes)
     this.#ctx.log('binding failed', { pod: pod.key, message })
     this.recorderFor(pod).event(pod.pod, 'Warning', 'FailedScheduling', message)
     const condition = this.#buildUnscheduledCondition(pod.pod, 'SchedulerError', message)

@@ -73,8 +73,8 @@ export class SchedulingLoop {
     this.#core = core
     this.#writes = new InFlightWrites(ctx)
     this.#schedulerNames = schedulerNames
-    this.#reporter = new PodReporter(ctx, client, core, schedulerNames, (pod, message) => {
-      this.#holds?.reportError(pod, message)
+    this.#reporter = new PodReporter(ctx, client, core, schedulerNames, (pod, message, causes) => {
+      this.#holds?.reportError(pod, message, causes)
       this.observer?.failed(pod)
     })
     const onBound = (pod: PodInfo): void => this.observer?.bound(pod)
@@ -87,7 +87,9 @@ export class SchedulingLoop {
       writes: this.#writes,
       onBound
     })
-    this.#evictor = new VictimEvictor(ctx, client, core, this.#reporter)
+    this.#evictor = new VictimEvictor(ctx, client, core, this.#reporter, (preemptor, victim, { message, causes }) =>
+      this.#holds?.reportError(preemptor, `it cannot preempt pod ${victim.pod.metadata.name}: ${message}`, causes)
+    )
     this.#extenderQueue = new ExtenderQueue(ctx, core, extenders, decision => this.#execute(decision))
   }
 
