@@ -49,4 +49,4 @@ steps:
     expect: { parts: controller-manager, where: { leads: true }, count: 0 }
     for: 20s
   - why: controller-manager
-    contains: policy.example.com
+    contains: [You paused pod, could not call the webhook policy.example.com, gave up Lease]

@@ -412,7 +412,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     types: of('kubernetes', 'scheduler controllers')
   },
   'lib/observability/history/why': {
-    imports: ['lib/runtime/std', 'lib/kubernetes/names'],
+    imports: ['lib/runtime/std', ...of('kubernetes', 'names object')],
     types: of('runtime', 'trace actor')
   },
   'lib/observability/history/cluster': {

@@ -23,6 +23,9 @@ const holdsMax = 20_000
 const textLengthMax = 1_024
 const waitsForMax = 3
 
+/** Another fault can lead to the same words. */
+const faultIdOf = (cause: Cause): string => (typeof cause === 'object' && cause.type === 'fault' ? cause.id : '')
+
 export class Holds {
   readonly #ctx: ClientContext
   readonly #holder: string
@@ -48,7 +51,7 @@ export class Holds {
     if (hold === undefined) return this.#release(name)
     const text = hold.text.slice(0, textLengthMax)
     const waitsFor = hold.waitsFor?.slice(0, waitsForMax).map(historyNameOf)
-    const summary = `${object.metadata.uid} ${text} ${waitsFor}`
+    const summary = `${object.metadata.uid} ${text} ${waitsFor} ${hold.causes?.map(faultIdOf).join('') ?? ''}`
     if (this.#published.get(name)?.summary === summary) return
     const entry: HoldEntry = {
       type: 'hold',

@@ -68,7 +68,33 @@ const renewal = at(110, write(lease, 3, 2, { from: 'worker-1/kubelet' }))
 const hit = (id, client) => at(111, { type: 'hit', id, client })
 const never = Number.POSITIVE_INFINITY
 
+const harmless = { delayMs: 0, failShare: 0, rate: 1 }
+const weak = (id, effect, target, strength) =>
+  fault(id, 102, never, effect, target).map(record => ({
+    ...record,
+    entry: { ...record.entry, strength: { ...harmless, ...strength } }
+  }))
+const weakLink = strength => weak('a', 'degraded', 'worker-1>control-0', strength)
+const drop = seconds => at(seconds, { type: 'drop', to: 'control-0/apiserver' }, 'worker-1/kubelet')
+const failedWith = fields => ({
+  ...failedRenewal,
+  entry: { ...failedRenewal.entry, why: { causes: [{ ...request, resource: 'leases', ...fields }] } }
+})
+const stall = resource =>
+  at(111, { type: 'stall', client: 'worker-1/kubelet', resource, causes: [{ type: 'fault', id: 'a' }] })
+
 const silences = [
+  ['no link that is 1 ms slow', [weakLink({ delayMs: 1 }), failedRenewal], []],
+  ['a link that is 8 s slow', [weakLink({ delayMs: 8_000 }), failedRenewal], ['a']],
+  ['no lossy link that dropped nothing', [weakLink({ failShare: 0.1 }), drop(104), failedRenewal], []],
+  ['a lossy link that dropped a message', [weakLink({ failShare: 0.1 }), drop(110), failedRenewal], ['a']],
+  ['no link over which an error arrived', [weakLink({ failShare: 0.9 }), failedWith({ hasResponded: true })], []],
+  ['a rule that held the request', [fault('a', 102, never, 'api'), stall('leases'), failedWith({})], ['a']],
+  ['no rule that held another request', [fault('a', 102, never, 'api'), stall('events'), failedWith({})], []],
+  ['a clock that was set far back', [weak('a', 'clock', 'worker-1', { offsetMs: -600_000 })], ['a']],
+  ['no clock that is a little late', [weak('a', 'clock', 'worker-1', { offsetMs: -500 })], []],
+  ['no clock that is ahead', [weak('a', 'clock', 'worker-1', { offsetMs: 600_000 })], []],
+  ['a clock that is very slow', [weak('a', 'clock', 'worker-1', { rate: 0.1 })], ['a']],
   ['a dead machine', [fault('a', 102, never, 'down', 'worker-1')], ['a']],
   ['a paused kubelet', [fault('a', 102, never, 'paused', 'worker-1/kubelet')], ['a']],
   ['no fault on another machine', [fault('a', 102, never, 'down', 'worker-2')], []],
@@ -108,11 +134,19 @@ for (const [name, records, faults] of silences)
     const answer = ask([...unreachable, ...records], node)
     t.strictSame(answer.faults, faults)
     t.equal(
-      /No recorded fault explains/.test(answer.steps.map(({ gap }) => gap).join()),
+      /No recorded fault explains|The record does not show/.test(answer.steps.map(({ gap }) => gap).join()),
       faults.length === 0,
       'only a gap is called one'
     )
   })
+
+t.test('faults are ruled out only if there has been none', async t => {
+  t.match(ask(unreachable, node).steps[0]?.gap, /^No recorded fault explains why/)
+  t.match(
+    ask([...unreachable, fault('a', 102, never, 'down', 'worker-2')], node).steps[0]?.gap,
+    /^The record does not show why/
+  )
+})
 
 const tainted = at(
   2,
@@ -208,5 +242,5 @@ t.test('a kind can be spelled in every way that kubectl accepts', async t => {
   t.equal(find('etcd'), 'store')
   t.match(find('po/till'), 'add `-n shop`')
   t.match(find('po/ti', 'shop'), 'it has till')
-  t.match(find('web'), 'is not KIND/NAME')
+  t.match(find('web'), 'is neither KIND/NAME')
 })

@@ -1,5 +1,6 @@
 // Parses the time of a question about the past, and finds the state that the components had then.
 
+import { parseTime } from '../../../kubernetes/object/index.js'
 import { goDurationMs } from '../../../runtime/std/index.js'
 import type { ComponentState } from './components.js'
 import { stops } from './fault-spans.js'
@@ -9,7 +10,7 @@ import { actorOfRecord } from './lookup.js'
 
 const dayMs = 86_400_000
 const timeOfDay = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?z?$/i
-const timestamp = /^\d{4}-\d\d-\d\d[t ]\d\d:\d\d(?::\d\d(\.\d+)?)?(z|[+-]\d\d:\d\d)?$/i
+const timestamp = /^\d{4}-\d\d-\d\d[t ]\d\d:\d\d:\d\d(\.\d+)?(z|[+-]\d\d:\d\d)?$/i
 /** Answers print whole seconds, so a time includes all of its second. */
 const restOfSecondMs = 999
 
@@ -22,8 +23,8 @@ export function parseMoment(text: string, nowMs: number): number | undefined {
   }
   const [whole, fraction, zone] = timestamp.exec(text) ?? []
   if (whole !== undefined) {
-    const timeMs = Date.parse(`${whole.toUpperCase().replace(' ', 'T')}${zone === undefined ? 'Z' : ''}`)
-    return Number.isNaN(timeMs) ? undefined : timeMs + (fraction === undefined ? restOfSecondMs : 0)
+    const timeMs = parseTime(`${whole.toUpperCase().replace(' ', 'T')}${zone === undefined ? 'Z' : ''}`)
+    return timeMs === undefined ? undefined : timeMs + (fraction === undefined ? restOfSecondMs : 0)
   }
   const agoMs = goDurationMs(text.replace(/^-|\s*ago$/gi, ''))
   return agoMs === undefined ? undefined : nowMs - agoMs

@@ -1,5 +1,6 @@
 // Answers a question as a user asks it: about an object or a target of `kabuki chaos`, now or at an earlier time.
 
+import { formatTime } from '../../../kubernetes/object/index.js'
 import { activeFaultsOn, lastChangesOfComponent } from './component-changes.js'
 import { componentsAtEnd, parseMoment } from './earlier-moment.js'
 import { type ExplainOptions, type Explanation, explain, explainComponent } from './explanation.js'
@@ -44,7 +45,7 @@ export function answerQuestion(history: History, question: Question, options: Qu
   const { sinceMs = nowMs } = history
   if (atMs < sinceMs || Math.floor(atMs / 1000) > nowMs / 1000)
     return failure(
-      `${question.at} is outside the record, which runs from ${formatTimestamp(sinceMs)} to ${formatTimestamp(nowMs)}`
+      `${question.at} is outside the record, which runs from ${formatTime(sinceMs)} to ${formatTime(nowMs)}`
     )
   const earlier = history.until(atMs)
   const components = componentsAtEnd(earlier, options.components)
@@ -53,7 +54,6 @@ export function answerQuestion(history: History, question: Question, options: Qu
 }
 
 const failure = (error: string): QuestionResult => ({ ok: false, error })
-const formatTimestamp = (timeMs: number): string => new Date(timeMs).toISOString().replace(/\.\d+/, '')
 
 /** The name of an object begins with its kind. */
 const isObject = (name: string): boolean => /^[A-Z]/.test(name)
