@@ -52,7 +52,7 @@ export const simulatedRunOf =
       for (const { fault } of faults.filter(({ atSeconds }) => atSeconds === second)) {
         const injection = cluster.host.inject(fault)
         cluster.world.runUntil(() => injection.done, cluster.world.nowMs + 60_000)
-        if (/^cannot list the pods|is not running/.test(injection.error ?? '')) return undefined
+        if (injection.error?.startsWith('cannot list the pods')) return undefined
         if (injection.error !== undefined) throw new Error(`seed ${seed}: ${injection.error}`)
       }
       cluster.wait(1)

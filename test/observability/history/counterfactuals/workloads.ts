@@ -31,7 +31,7 @@ const objectOf = (apiVersion: string, kind: string, name: string, spec: object) 
 
 function objectsOn(node: string) {
   const templateOf = (app: string, extra = {}) => ({
-    metadata: { labels: { app } },
+    metadata: { labels: { app }, annotations: { 'kabuki.dev/run-seconds': 'never' } },
     spec: { ...podSpec(node), ...extra }
   })
   const workloadOf = (kind: string, app: string) =>
