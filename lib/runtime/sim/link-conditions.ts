@@ -18,7 +18,8 @@ export function setLinkConditions(world: World, links: Readonly<Record<string, L
       reorder = 0
     } = links[`${machineLink.from}>${machineLink.to}`] ?? {}
     Object.assign(machineLink, {
-      slowFactor: 1 + (delayMs * 1000) / machineLink.baseDelayUs,
+      slowFactor: 1,
+      addedDelayUs: delayMs * 1000,
       jitterUs: jitterMs * 1000,
       loss,
       duplicate,

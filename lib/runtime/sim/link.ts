@@ -39,6 +39,7 @@ export class MachineLink {
   readonly held: HeldDelivery[] = []
   cut = false
   slowFactor = 1 // Multiplies the delay.
+  addedDelayUs = 0
   jitterUs = 0 // Up to this much is added to each delay.
   loss = 0 // A probability from 0 to 1.
   duplicate = 0
@@ -54,6 +55,7 @@ export class MachineLink {
   clearFaults(): void {
     this.cut = false
     this.slowFactor = 1
+    this.addedDelayUs = 0
     this.jitterUs = 0
     this.loss = 0
     this.duplicate = 0

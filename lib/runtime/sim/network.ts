@@ -194,6 +194,7 @@ export class SimNetwork {
       1 +
       Math.floor(
         machineLink.baseDelayUs * factor * machineLink.slowFactor +
+          machineLink.addedDelayUs +
           (machineLink.jitterUs > 0 ? machineLink.jitterUs * this.#random() : 0)
       )
     )

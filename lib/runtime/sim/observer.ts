@@ -230,8 +230,11 @@ export class ObserverFeed {
     const links = [...this.#world.network.machineLinks()]
     const cuts = links.filter(({ cut }) => cut).map(({ from, to }) => `${from}>${to}`)
     const slow = links
-      .filter(link => link.slowFactor !== 1)
-      .map(({ from, to, slowFactor, baseDelayUs }) => [`${from}>${to}`, (slowFactor * baseDelayUs) / 1000])
+      .filter(link => link.slowFactor !== 1 || link.addedDelayUs > 0)
+      .map(({ from, to, slowFactor, baseDelayUs, addedDelayUs }) => [
+        `${from}>${to}`,
+        (slowFactor * baseDelayUs + addedDelayUs) / 1000
+      ])
     return { what: 'network', atUs: this.#nowUs, cuts, slowMs: Object.fromEntries(slow) }
   }
 
