@@ -75,6 +75,11 @@ const weak = (id, effect, target, strength) =>
     entry: { ...record.entry, strength: { ...harmless, ...strength } }
   }))
 const weakLink = strength => weak('a', 'degraded', 'worker-1>control-0', strength)
+const endedSkew = offsetMs =>
+  fault('a', 20, 50, 'clock', 'worker-1').map(record => ({
+    ...record,
+    entry: { ...record.entry, strength: { ...harmless, offsetMs } }
+  }))
 const drop = seconds => at(seconds, { type: 'drop', to: 'control-0/apiserver' }, 'worker-1/kubelet')
 const failedWith = fields => ({
   ...failedRenewal,
@@ -93,6 +98,8 @@ const silences = [
   ['no rule that held another request', [fault('a', 102, never, 'api'), stall('events'), failedWith({})], []],
   ['a clock that was set far back', [weak('a', 'clock', 'worker-1', { offsetMs: -600_000 })], ['a']],
   ['no clock that is a little late', [weak('a', 'clock', 'worker-1', { offsetMs: -500 })], []],
+  ['a clock that had been ahead', [endedSkew(600_000)], ['a']],
+  ['no clock that has caught up since', [endedSkew(30_000)], []],
   ['no clock that is ahead', [weak('a', 'clock', 'worker-1', { offsetMs: 600_000 })], []],
   ['a clock that is very slow', [weak('a', 'clock', 'worker-1', { rate: 0.1 })], ['a']],
   ['a dead machine', [fault('a', 102, never, 'down', 'worker-1')], ['a']],

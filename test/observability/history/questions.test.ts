@@ -38,8 +38,9 @@ t.test('each target of a fault can be asked about', async t => {
   const cluster = startWeb()
   t.equal(
     flat(cluster.why('apiserver')),
-    'The record has no stop of control-0/apiserver. control-0/apiserver is running.'
+    'No recorded fault has killed or paused control-0/apiserver. control-0/apiserver is running.'
   )
+  t.match(flat(cluster.why('cronjob-controller')), 'No actor named control-0/cronjob-controller has been needed yet.')
   cluster.inject('slow', 'worker-1', { delayMs: 1, id: 'slow' })
   t.match(flat(cluster.why('worker-1')), /these faults are active on it: \S+ You slowed/)
   t.notMatch(flat(cluster.why('worker-2')), 'slowed')
@@ -84,6 +85,21 @@ t.test('a question can be about an earlier time, or about all changes', async t 
   )
   t.throws(() => cluster.why('node/worker-1', 'default', { at: '1h' }), /1h is outside the record, which runs from/)
   t.throws(() => cluster.why('node/worker-1', 'default', { at: 'noon' }), /"noon" is not a time/)
+})
+
+t.test('a DaemonSet says that it lost a pod because of a change of the node', async t => {
+  const cluster = startWeb()
+  const labels = { app: 'agent' }
+  const podSpec = {
+    nodeSelector: { 'topology.kubernetes.io/zone': 'a' },
+    containers: [{ name: 'agent', image: 'nginx' }]
+  }
+  const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: podSpec } }
+  cluster.request('POST', '/apis/apps/v1/namespaces/default/daemonsets', { metadata: { name: 'agent' }, spec })
+  cluster.wait(3)
+  cluster.request('PATCH', '/api/v1/nodes/worker-1', { metadata: { labels: { 'topology.kubernetes.io/zone': 'c' } } })
+  cluster.wait(3)
+  t.match(flat(cluster.why('ds/agent')), /You changed the labels of worker-1.* no longer selected worker-1/)
 })
 
 t.test('a workload says why it last lost a pod, until its spec changes', async t => {

@@ -57,7 +57,7 @@ export function explainFinish(snapshot: JobSnapshot, condition: Condition): Why 
       if (snapshot.failed <= backoffLimit) return explainRestarts(snapshot)
       return withEnds(
         `${name} had ${formatCount(snapshot.failed, 'failed pod')} and a backoffLimit of ${backoffLimit}`,
-        snapshot.newFailed
+        [...new Set([...snapshot.pods.filter(({ status }) => status?.phase === 'Failed'), ...snapshot.newFailed])]
       )
     case 'CompletionsReached':
       return withEnds(`${formatCount(snapshot.succeeded, 'pod')} had succeeded`, snapshot.newSucceeded)

@@ -81,7 +81,7 @@ function obstacleOfActor(view: ClusterView, address: string, write: Write | unde
   if (component === undefined)
     return stopping && stoppedActor(view, { address, state: stopping.effect === 'paused' ? 'paused' : 'down' })
   if (component.state !== 'running') return stoppedActor(view, component)
-  if (actorOf(address) === 'store') return undefined
+  if (actorOf(address) === 'store' || actorOf(address) === 'apiserver') return undefined
   return disconnection(view, address) ?? (write && watchLag(view, address, write))
 }
 

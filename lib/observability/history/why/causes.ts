@@ -8,10 +8,12 @@ import type { ComponentState } from './components.js'
 import { againstQuorum, findRequestFailure, findServiceFailure } from './failed-requests.js'
 import { type Fault, stops } from './fault-spans.js'
 import { type Change, type History, isWrite, type Recorded } from './history.js'
-import { isImportant } from './importance.js'
+import { isSubstantial } from './importance.js'
 import { actorOfRecord, type CauseSource, describeGap, faultsOf, type Lookup, periodBefore } from './lookup.js'
 import { describeActor, describeObject } from './names.js'
 import { findSilence } from './silences.js'
+
+const startedEarlier = 'It started before the record began. A restart of the cluster stops all containers.'
 
 /** Returns the removal that an API server's cache had missed when it served the object of a decision. */
 export function missedRemoval(history: History, { uid, withinMs }: CacheCause, effect: Recorded): Change | undefined {
@@ -83,7 +85,7 @@ export class CauseFinder implements CauseSource {
 
   #lastImportantChange(object: string, effect: Recorded): Lookup {
     const isEarlier = (change: Change): boolean =>
-      isWrite(change) && change.position < effect.position && isImportant(this.history, change)
+      isWrite(change) && change.position < effect.position && isSubstantial(this.history, change)
     const record = this.history.changesOf(object).findLast(isEarlier)
     return record === undefined ? [] : [{ record }]
   }
@@ -111,7 +113,9 @@ export class CauseFinder implements CauseSource {
     if (withinMs === undefined) return faultsOf(kills.slice(-1))
     return this.#one(
       kills.find(({ fromMs }) => fromMs >= period.fromMs)?.fault,
-      describeGap(this, effect, `why ${describeActor(address)} stopped`)
+      period.fromMs < (this.history.sinceMs ?? 0)
+        ? startedEarlier
+        : describeGap(this, effect, `why ${describeActor(address)} stopped`)
     )
   }
 

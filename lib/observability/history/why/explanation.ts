@@ -15,7 +15,8 @@ import type { History } from './history.js'
 import { changesToExplain, importantChanges } from './importance.js'
 import { lastLeadershipChanges, leaderSubjects, leadershipChangesOf } from './leaders.js'
 import type { Found } from './lookup.js'
-import { describeActor, nodeNamed } from './names.js'
+import { describeActor, machineOf, nodeNamed } from './names.js'
+import { describeChangeSince } from './outdated-holds.js'
 import { findWaiting, type Waiting } from './waiting.js'
 
 export type { Step }
@@ -81,7 +82,9 @@ export function explainComponent(history: History, name: string, options: Explai
   const faults = activeFaultsOn(history, name)
     .map(({ fault }) => fault)
     .filter(({ entry }) => !explanation.faults.includes(entry.id))
-  const text = `${describeActor(name)} is running${faults.length > 0 ? ', and these faults are active on it:' : '.'}`
+  const hasStarted = options.components.some(({ address }) => address === name || machineOf(address) === name)
+  const state = hasStarted ? `${describeActor(name)} is running` : `No actor named ${name} has been needed yet`
+  const text = `${state}${faults.length > 0 ? ', and these faults are active on it:' : '.'}`
   return { ...explanation, waiting: [describeWait(view, { object: name, text, faults }, '')] }
 }
 
@@ -114,7 +117,9 @@ function describeWait(view: ClusterView, { text, object, component, faults, hold
   const chain = newChain(view)
   for (const record of faults) chain.add({ record })
   if (hold !== undefined) chain.addCauses(hold.causes, hold.record)
-  return { text, object, ...(component !== undefined && { component }), steps: chain.steps(subject) }
+  const steps = chain.steps(subject)
+  const change = hold === undefined ? '' : describeChangeSince(view.history, hold.record, steps)
+  return { text: text + change, object, ...(component !== undefined && { component }), steps }
 }
 
 function waitingForLeader(view: ClusterView, component: string, object: string): Waiting[] {

@@ -46,13 +46,18 @@ export function delaysTimers(span: FaultSpan, address: string): boolean {
   return affectsMachine(span, 'clock', address) && (span.fault.entry.strength?.rate ?? 0) <= 1 / harmfulRate
 }
 
-/** A clock is set back when a fault begins that makes it late, and when one ends that made it early. */
+/**
+ * Returns whether a clock showed times during a period that it had shown before. It is set back when a fault begins
+ * that makes it late, and when one ends that made it early.
+ */
 export function setsClockBack(span: FaultSpan, address: string, { fromMs, toMs }: Period): boolean {
   if (!affectsMachine(span, 'clock', address)) return false
   const { offsetMs = 0, rate = 1 } = span.fault.entry.strength ?? {}
   const hasEnded = span.toMs <= toMs
   const aheadMs = offsetMs + (hasEnded ? (rate - 1) * (span.toMs - span.fromMs) : 0)
-  return (aheadMs < 0 || hasEnded) && Math.abs(aheadMs) * harmfulRate >= toMs - fromMs
+  if (Math.abs(aheadMs) * harmfulRate < toMs - fromMs) return false
+  if (aheadMs > 0) return hasEnded && span.toMs + aheadMs >= fromMs
+  return Math.min(span.toMs, span.fromMs - aheadMs) >= fromMs
 }
 
 /** A link that is only slow or lossy counts if nothing worse was in the way. */

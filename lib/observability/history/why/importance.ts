@@ -68,15 +68,18 @@ function followsRecovery(history: History, write: Write): boolean {
 export function changesToExplain(history: History, object: string): Change[] {
   const own = ownChangesToExplain(history, object)
   const loss = findLastPodLoss(history, object)
+  // The chain of a Job's end has the pods that mattered.
   const isOutdated = (change: Change): boolean =>
     isWrite(change) &&
-    (changes(change, 'deleted', 'terminating') || (isSpecChange(change) && change.position > (loss?.position ?? 0)))
+    (changes(change, 'deleted', 'terminating', 'Failed', 'Complete') ||
+      (isSpecChange(change) && change.position > (loss?.position ?? 0)))
   return loss === undefined || own.some(isOutdated) ? own : [...own, loss]
 }
 
 const isSpecChange = (write: Write): boolean => changes(write, 'spec', 'created') && !changes(write, 'annotations')
 
-const isSubstantial = (history: History, write: Write): boolean =>
+/** A write to only labels or annotations is not substantial. */
+export const isSubstantial = (history: History, write: Write): boolean =>
   write.entry.fields !== undefined || importantAspects(history, write).length > 0
 
 /** Returns all important writes to an object, and the decisions about it. */

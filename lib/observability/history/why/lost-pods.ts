@@ -1,5 +1,6 @@
-// Finds the last pod that a workload lost without its own controller having asked for that.
+// Finds the last pod that a workload lost for another reason than a change of its own spec.
 
+import type { Cause } from '../../../runtime/trace/index.js'
 import { type History, isWrite, type Write } from './history.js'
 import { actorOf, parseObjectName } from './names.js'
 
@@ -39,5 +40,9 @@ function isLoss(history: History, { entry }: Write, controller: string): boolean
   const before = history.write(entry.previous)?.entry.state
   if (before?.terminating !== undefined || before?.phase === 'Failed' || before?.phase === 'Succeeded') return false
   if (changes.includes('phase') && state?.phase === 'Failed') return true
-  return (changes.includes('terminating') || changes.includes('deleted')) && actorOf(from) !== controller
+  if (!changes.includes('terminating') && !changes.includes('deleted')) return false
+  // A DaemonSet also deletes a pod because its node has changed.
+  const isChangeOfNode = (cause: Cause): boolean =>
+    typeof cause === 'object' && cause.type === 'state' && history.write(cause.revision)?.entry.resource === 'nodes'
+  return actorOf(from) !== controller || entry.why?.causes.some(isChangeOfNode) === true
 }

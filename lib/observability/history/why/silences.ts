@@ -61,7 +61,8 @@ export function findSilence(source: CauseSource, cause: SilenceCause, effect: Re
   const onPath = strongest(spans.filter(isOnPath))
   if (onPath.length > 0) return faultsOf(onPath)
   const sender = describeActor(address)
-  if (!wasRenewed) return describeGap(source, effect, `why ${sender} was silent for ${formatDuration(forMs)}`)
+  if (!wasRenewed)
+    return describeGap(source, effect, `why nothing was heard from ${sender} for ${formatDuration(forMs)}`)
   const gap = describeGap(source, effect, `why ${describeActor(observer)} did not count that`)
   return `${sender} did renew its Lease. ${gap}`
 }
@@ -70,7 +71,7 @@ export function findSilence(source: CauseSource, cause: SilenceCause, effect: Re
 function clockSetbacks(history: History, { address, forMs }: SilenceCause, effect: Recorded): FaultSpan[] {
   if (actorOf(address) !== 'kubelet') return []
   const period = periodBefore(effect, forMs)
-  return history.faults.during(period).filter(span => setsClockBack(span, address, period))
+  return history.faults.during({ ...period, fromMs: 0 }).filter(span => setsClockBack(span, address, period))
 }
 
 function periodOf(history: History, { forMs, lease }: SilenceCause, effect: Recorded): Period {

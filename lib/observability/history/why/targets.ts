@@ -1,15 +1,17 @@
 // Finds what a user means by a target of `kabuki chaos`. docs/reference/faults.md lists the forms.
 
+import { dnsActor } from '../../../kubernetes/names/index.js'
 import { matchesGlob } from '../../../runtime/std/index.js'
 import type { ComponentState } from './components.js'
 import type { History } from './history.js'
-import { actorOf, machineOf } from './names.js'
+import { actorOf, isController, machineOf } from './names.js'
 
 export interface TargetSource {
   readonly history: History
   readonly components: readonly ComponentState[]
 }
 
+const runtimes = ['containers', 'runc']
 const podPrefix = /^pods?\//
 const namespacePrefix = /^([a-z0-9][-a-z0-9]*)\/(.*)$/s
 
@@ -62,7 +64,20 @@ function findComponents({ history, components }: TargetSource, term: string): st
   const roles = [role, role.replace(/^kube-/, '')]
   if (qualifier === 'follower')
     return components.filter(({ actor, isLeader }) => roles.includes(actor) && !isLeader).map(({ address }) => address)
-  return known.filter(
+  const found = known.filter(
     address => matchesGlob(name, address) || (qualifier === undefined && roles.includes(actorOf(address)))
   )
+  return found.length > 0 ? found : findIdleActor(components, name)
+}
+
+/** Some actors start only when they are first needed, and are not known before. */
+function findIdleActor(components: readonly ComponentState[], name: string): string[] {
+  if (name === 'dns' || name === dnsActor) return [dnsActor]
+  if (name.includes('/')) {
+    const isOnMachine = components.some(({ address }) => machineOf(address) === machineOf(name))
+    return isOnMachine && (isController(name) || runtimes.includes(actorOf(name))) ? [name] : []
+  }
+  const managers = components.filter(({ actor }) => actor === 'controller-manager')
+  const manager = managers.find(({ isLeader }) => isLeader) ?? managers[0]
+  return isController(name) && manager !== undefined ? [`${machineOf(manager.address)}/${name}`] : []
 }

@@ -52,7 +52,9 @@ function rankOf(step: Step, index: number, chain: readonly Step[]): number {
 }
 
 const describeEmptyChain = ({ object }: Explanation): string =>
-  /^[A-Z]|^store$/.test(object) ? 'The last change is older than the record.' : `The record has no stop of ${object}.`
+  /^[A-Z]|^store$/.test(object)
+    ? 'The last change is older than the record.'
+    : `No recorded fault has killed or paused ${object}.`
 
 export interface FormatOptions {
   readonly width?: number

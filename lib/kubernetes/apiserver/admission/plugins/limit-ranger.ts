@@ -2,6 +2,7 @@
 // limits.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
+import { lastChangeOfNamed } from '../../../aspects/index.js'
 import {
   type Container,
   type LimitRange,
@@ -13,6 +14,7 @@ import {
 } from '../../../kinds/index.js'
 import { compareQuantities, formatQuantity, type Quantity, quantity } from '../../../object/index.js'
 import { podLimits, podRequests } from '../../../usage/index.js'
+import { causedBy } from '../../history/rejection-causes.js'
 import { entriesOf } from '../../storage/cache-lookup.js'
 import type { CacheReader } from '../../storage/storage-dependencies.js'
 import { admissionForbidden } from '../forbidden-errors.js'
@@ -32,15 +34,16 @@ export const limitRanger: AdmissionPlugin = {
   validate(reader, admission): Flow<void> | void {
     const { call, object, old } = admission
     if (object === undefined || old?.metadata.deletionTimestamp !== undefined) return
-    for (const { spec } of rangesOf(reader, admission)) {
-      const violations = (spec.limits ?? []).flatMap(item =>
+    for (const range of rangesOf(reader, admission)) {
+      const violations = (range.spec.limits ?? []).flatMap(item =>
         call.target.resource === 'pods'
           ? checkPod(object as Pod, item)
           : checkClaim(object as PersistentVolumeClaim, item)
       )
       const messages = [...new Set(violations)]
       if (messages.length === 0) continue
-      throw admissionForbidden(admission, messages.length === 1 ? (messages[0] as string) : `[${messages.join(', ')}]`)
+      const message = messages.length === 1 ? (messages[0] as string) : `[${messages.join(', ')}]`
+      throw causedBy(admissionForbidden(admission, message), lastChangeOfNamed(range))
     }
   }
 }

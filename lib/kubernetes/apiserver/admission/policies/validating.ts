@@ -4,7 +4,7 @@
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { lastChangeOf, lastChangeOfNamed } from '../../../aspects/index.js'
 import type { ValidatingAdmissionPolicyBinding } from '../../../kinds/index.js'
-import type { StatusError } from '../../../object/index.js'
+import type { ApiObject, StatusError } from '../../../object/index.js'
 import { causedBy } from '../../history/rejection-causes.js'
 import { addWarnings } from '../../request/resource-request-and-response.js'
 import { type AdmissionAttributes, attributesOf, isExempt, type ResourceIdentity } from '../attributes.js'
@@ -78,6 +78,8 @@ function* enforcePolicies(
 
 interface BindingViolation extends PolicyViolation {
   readonly isConfigurationError?: true
+  /** The revision of the parameters with which the policy was evaluated. */
+  readonly paramsRevision?: number
 }
 
 function* evaluateBinding(
@@ -111,7 +113,8 @@ function* evaluateBinding(
         }
       }
     )
-    found.push(...violations)
+    const paramsRevision = Number((params as ApiObject | null)?.metadata.resourceVersion ?? 0)
+    found.push(...violations.map(violation => ({ ...violation, paramsRevision })))
     for (const [key, value] of annotations) auditValues.set(key, (auditValues.get(key) ?? new Set()).add(value))
   }
   return found
@@ -135,7 +138,7 @@ function policyDeniedError(
   admission: Admission,
   { name }: CompiledValidatingPolicy,
   binding: Binding | undefined,
-  { message, reason = 'Invalid' }: PolicyViolation
+  { message, reason = 'Invalid', paramsRevision = 0 }: BindingViolation
 ): StatusError {
   const bound = binding === undefined ? '' : ` with binding '${binding.metadata.name}'`
   const denial = `ValidatingAdmissionPolicy '${name}'${bound} denied request: ${message}`
@@ -151,5 +154,6 @@ function policyDeniedError(
     kind: 'ValidatingAdmissionPolicy',
     metadata: { name }
   }
-  return causedBy(error, lastChangeOfNamed(policy), ...(binding === undefined ? [] : [lastChangeOf(binding, 'spec')]))
+  const ofBinding = binding === undefined ? [] : [lastChangeOf(binding, 'spec')]
+  return causedBy(error, lastChangeOfNamed(policy), ...ofBinding, ...(paramsRevision > 0 ? [paramsRevision] : []))
 }
