@@ -4,6 +4,7 @@
 // - `npm run compare -- --only drawn,job` selects scenarios by name, or the groups "drawn" (random objects), "fields",
 //   "rollouts", "requests" and "controllers".
 // - `npm run compare -- faults` compares the two while their components fail. `faults/compare-faults.ts` has its flags.
+// - `npm run compare -- matrix` compares every workload under every fault. See `faults/matrix/compare-matrix.ts`.
 // - `npm run compare -- REAL_KUBECONFIG OUR_KUBECONFIG` sends only the random objects, to running servers.
 //
 // `--count 3000`, `--seed 1`, `--kind Pod` and `--field REGEXP` control the generated input. Each difference is printed
@@ -15,6 +16,7 @@ import { onBoth, Server } from './api-server-client.js'
 import { ClusterScenarioContext, prepareCluster } from './cluster-scenario-context.js'
 import { ControlPlanes, requirePrograms } from './control-planes.js'
 import { compareFaults } from './faults/compare-faults.js'
+import { compareMatrix } from './faults/matrix/compare-matrix.js'
 import { compareFields } from './fields/compare-fields.js'
 import type { Trial } from './fields/field-change-trial.js'
 import { fieldTrials, rolloutTrials } from './fields/generate-trials.js'
@@ -34,6 +36,7 @@ const options = {
 
 async function run(): Promise<boolean> {
   if (process.argv[2] === 'faults') return compareFaults(process.argv.slice(3))
+  if (process.argv[2] === 'matrix') return compareMatrix(process.argv.slice(3))
   const { values, positionals } = parseArgs({ allowPositionals: true, options })
   const randomOptions: RandomObjectOptions = {
     count: Number(values.count),

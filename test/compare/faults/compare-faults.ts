@@ -23,6 +23,7 @@ import {
   readRecording,
   writeRecording
 } from './results.js'
+import { type Runner, runAll } from './run-all.js'
 
 const options = {
   only: { type: 'string', default: '' },
@@ -35,37 +36,6 @@ const options = {
   varying: { type: 'boolean' },
   verbose: { type: 'boolean' }
 } as const
-
-type Runner = (experiment: Experiment, onStarted: () => void) => Promise<Results>
-
-/**
- * Only one cluster starts at a time, because a start takes all processors. Resolves to false if an experiment failed.
- */
-async function runAll(
-  selected: Experiment[],
-  jobs: number,
-  run: Runner,
-  onResults: (experiment: Experiment, results: Results) => void
-) {
-  const running = new Set<Promise<void>>()
-  let hasFailed = false
-  for (const experiment of selected) {
-    if (running.size >= jobs) await Promise.race(running)
-    await new Promise<void>(onStarted => {
-      const job = run(experiment, onStarted)
-        .then(results => onResults(experiment, results))
-        .catch(error => {
-          hasFailed = true
-          console.log(`failed: ${experiment.name}\n  ${error.message}`)
-        })
-        .finally(() => running.delete(job))
-        .finally(onStarted)
-      running.add(job)
-    })
-  }
-  await Promise.all(running)
-  return !hasFailed
-}
 
 function addRun(recording: Recording, experiment: Experiment, results: Results, replaces = false): void {
   for (const [name] of probesOf(recording, experiment.name))

@@ -14,8 +14,8 @@ const program = fileURLToPath(new URL('run-on-upstream.js', import.meta.url))
  * Throws an error that says what is missing if upstream cannot run here. Otherwise returns the versions of its
  * programs.
  */
-export function requireUpstream(): string[] {
-  const reason = Lab.unavailableReason(upstreamPrograms) ?? Lab.nodeUnavailableReason()
+export function requireUpstream(programs = upstreamPrograms): string[] {
+  const reason = Lab.unavailableReason(programs) ?? Lab.nodeUnavailableReason()
   if (reason !== undefined)
     throw new Error(`${reason}\nWith --recorded, kabuki is compared with upstream's recorded results instead.`)
   const versions = ['kube-apiserver', 'etcd'].map(

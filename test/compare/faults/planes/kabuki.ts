@@ -23,8 +23,13 @@ export const configOf = ({ nodes, storeQuotaBytes = 0 }: PlaneOptions) => ({
 })
 
 export function faultOf({ target, ...fault }: PlaneFault): Fault {
-  if (fault.action === 'partition')
-    return { ...fault, targets: [target, controlMachines.filter(other => other !== target).join()] }
+  if (fault.action === 'partition') {
+    const targets = [target, controlMachines.filter(other => other !== target).join()]
+    if (fault.direction === undefined) return { action: 'partition', targets }
+    return { action: 'cut', targets: fault.direction === 'to' ? targets.reverse() : targets, oneWay: true }
+  }
+  if (fault.action === 'reboot') return { action: 'kill', targets: [target], power: true }
+  if (fault.action === 'power-off') return { action: 'kill', targets: [target], power: true, stayDown: true }
   if (fault.action === 'restart') return { action: 'kill', targets: [target] }
   if (fault.action === 'kill') return { ...fault, targets: [target], stayDown: true }
   return { ...fault, targets: [target] }
@@ -32,6 +37,26 @@ export function faultOf({ target, ...fault }: PlaneFault): Fault {
 
 export const healingOf = (component?: string): Fault =>
   component === undefined ? { action: 'heal', targets: [], all: true } : { action: 'resume', targets: [component] }
+
+/** The server is a paused pod on the second node. */
+export async function startPausedServer(plane: Plane): Promise<object> {
+  const metadata = { name: 'hanging', labels: { app: 'hanging' } }
+  const path = '/api/v1/namespaces/default'
+  const create = (resource: string, spec: object) =>
+    plane.send({ method: 'POST', path: `${path}/${resource}`, body: { metadata, spec }, server: 0, timeoutS: 5 })
+  await create('pods', {
+    nodeName: 'worker-2',
+    containers: [{ name: 'web', image: plane.webImage, ports: [{ containerPort: 80 }] }]
+  })
+  await create('services', { selector: metadata.labels, ports: [{ port: 443, targetPort: 80 }] })
+  await waitUntil(
+    plane,
+    'the server runs',
+    async () => (await read(plane, `${path}/pods/hanging`))?.status.phase === 'Running'
+  )
+  await plane.inject({ action: 'pause', target: 'pod/hanging' })
+  return { service: { namespace: 'default', name: 'hanging' } }
+}
 
 /** Holds elections until the leaders are where `plane.ts` says. */
 export async function placeLeaders(plane: Plane): Promise<void> {

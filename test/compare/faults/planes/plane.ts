@@ -42,14 +42,20 @@ export interface WatchListener {
 
 /**
  * `kill` and `stop` keep a component down. `restart` kills it and starts it again. A component is named `MACHINE/ROLE`.
+ * The role `containers` is a node's runtime, whose containers die with it.
  */
 export type ProcessAction = 'kill' | 'stop' | 'pause' | 'restart'
 
 export type PlaneFault =
   | { readonly action: ProcessAction | 'fill-disk'; readonly target: string }
   | { readonly action: 'slow-disk'; readonly target: string; readonly delayMs: number }
-  /** Drops the packets between a machine and the control machines. The probe still reaches every machine. */
-  | { readonly action: 'partition'; readonly target: string }
+  /**
+   * Drops the packets between a machine and the control machines, or only those in one direction. The probe still
+   * reaches every machine.
+   */
+  | { readonly action: 'partition'; readonly target: string; readonly direction?: 'to' | 'from' }
+  /** The target is a node. After `power-off`, it stays down. */
+  | { readonly action: 'reboot' | 'power-off'; readonly target: string }
 
 export interface Plane {
   nowS(): number
@@ -65,9 +71,21 @@ export interface Plane {
   backUp(): Promise<() => Promise<void>>
   /** The name of an image that serves HTTP on port 80. */
   readonly webImage: string
+  /** The name of an image that has a shell. */
+  readonly shellImage: string
+  /**
+   * Resolves to the namespace of each container that really runs, whatever the API says. It is undefined if the plane
+   * runs no programs.
+   */
+  runningContainers(): Promise<string[] | undefined>
+  /** Starts a server that accepts connections and never responds, and resolves to a webhook's `clientConfig` for it. */
+  startHangingServer(): Promise<object>
   /** Runs the probes, and then removes the cluster. */
   use<T>(work: () => Promise<T>): Promise<T>
 }
+
+/** A container is counted as running on upstream if it has its namespace in this variable. */
+export const containerMarker = 'PROBE_NAMESPACE'
 
 export const controlMachines = ['control-0', 'control-1', 'control-2']
 

@@ -5,7 +5,7 @@ import { setImmediate as drainPromises } from 'node:timers/promises'
 import { decodeWatchEvents } from '../../../../lib/kubernetes/client/index.js'
 import { ask, open } from '../../../../lib/runtime/actor/index.js'
 import { Cluster } from '../../../failures/simulated-cluster.js'
-import { configOf, faultOf, healingOf, placeLeaders } from './kabuki.js'
+import { configOf, faultOf, healingOf, placeLeaders, startPausedServer } from './kabuki.js'
 import type { Plane, PlaneFault, PlaneOptions, PlaneRequest, PlaneResponse, Status, WatchListener } from './plane.js'
 import { contentTypeOf } from './plane.js'
 
@@ -24,6 +24,7 @@ function statusOf(failure): Status {
 
 export class SimulatedPlane implements Plane {
   readonly webImage = 'nginx'
+  readonly shellImage = 'busybox'
   readonly #cluster: Cluster
   #isProbeAwake = false
 
@@ -100,6 +101,14 @@ export class SimulatedPlane implements Plane {
   async storeLeader(): Promise<string | undefined> {
     const leader = this.#cluster.host.cluster.parts().find(({ role, leads }) => role === 'store' && leads)
     return leader?.address.split('/')[0]
+  }
+
+  async runningContainers(): Promise<undefined> {
+    return undefined
+  }
+
+  startHangingServer(): Promise<object> {
+    return startPausedServer(this)
   }
 
   backUp(): never {

@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
 import { callControl, controlSocketPath } from '../../../../lib/io/control/node/index.js'
 import { type RunningCluster, startCluster } from '../../../../lib/testing/index.js'
 import { HttpsClient } from './https-client.js'
-import { configOf, faultOf, healingOf, placeLeaders } from './kabuki.js'
+import { configOf, faultOf, healingOf, placeLeaders, startPausedServer } from './kabuki.js'
 import { type Plane, type PlaneFault, type PlaneOptions, waitUntil } from './plane.js'
 
 const bundle = fileURLToPath(new URL('../../../../bundle/kabuki.js', import.meta.url))
@@ -18,6 +18,7 @@ const controlTimeoutMs = 60_000
 
 export class ThreadsPlane extends HttpsClient implements Plane {
   readonly webImage = 'nginx'
+  readonly shellImage = 'busybox'
   readonly #options: PlaneOptions
   readonly #directory = mkdtempSync(join(tmpdir(), 'kabuki-probes-'))
   #cluster: RunningCluster
@@ -47,9 +48,21 @@ export class ThreadsPlane extends HttpsClient implements Plane {
   }
 
   async storeLeader(): Promise<string | undefined> {
-    const request = { method: 'status', params: {} }
-    const { leaders } = await callControl(controlSocketPath(this.#cluster.dataDir), request, controlTimeoutMs)
-    return leaders.store?.split('/')[0]
+    return (await this.#status()).leaders.store?.split('/')[0]
+  }
+
+  async runningContainers(): Promise<string[]> {
+    const { actors } = await this.#status()
+    const running = actors.filter(({ actor, state }) => actor === 'container' && state !== 'down')
+    return running.map(({ pod }) => pod.split('/')[0])
+  }
+
+  startHangingServer(): Promise<object> {
+    return startPausedServer(this)
+  }
+
+  #status(): Promise<any> {
+    return callControl(controlSocketPath(this.#cluster.dataDir), { method: 'status', params: {} }, controlTimeoutMs)
   }
 
   async backUp(): Promise<() => Promise<void>> {

@@ -2,10 +2,21 @@
 // (`rerunInOwnNetwork`).
 
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { Lab, type Machine, nodeImage } from '../../../../build/emulated-machines/index.js'
 import { HttpsClient } from './https-client.js'
-import { controlMachines, leasePath, type Plane, type PlaneFault, type PlaneOptions, read, waitUntil } from './plane.js'
+import {
+  containerMarker,
+  controlMachines,
+  leasePath,
+  type Plane,
+  type PlaneFault,
+  type PlaneOptions,
+  read,
+  waitUntil
+} from './plane.js'
 import { apiPort, etcdUrl, podRangeOf, UpstreamCommands } from './upstream-commands.js'
 import { UpstreamService } from './upstream-service.js'
 
@@ -16,16 +27,20 @@ import { UpstreamService } from './upstream-service.js'
 const diskSize = '256m'
 /** No machine has this hardware address, so packets that are sent to it are lost. */
 const nobody = '02:00:00:00:00:ff'
+/** Prints the status file of each process that is the first of a nested PID namespace. */
+const listContainers = `grep -slP '^NSpid:\\t\\d+\\t1$' /proc/[0-9]*/status`
 const electedRoles = ['controller-manager', 'scheduler'] as const
 
 export class UpstreamPlane extends HttpsClient implements Plane {
   readonly webImage = nodeImage('nginx')
+  readonly shellImage = nodeImage('busybox')
   readonly #options: PlaneOptions
   readonly #machines = new Map<string, Machine>()
   readonly #services = new Map<string, UpstreamService>()
   readonly #repairs: (() => unknown)[] = []
   readonly #controls: Machine[] = []
   #commands: UpstreamCommands
+  #ownAddress = ''
 
   constructor(options: PlaneOptions) {
     super()
@@ -47,7 +62,10 @@ export class UpstreamPlane extends HttpsClient implements Plane {
   }
 
   async inject(fault: PlaneFault): Promise<void> {
-    if (fault.action === 'partition') return this.#partition(this.#machines.get(fault.target))
+    if (fault.action === 'partition') return this.#partition(this.#machines.get(fault.target), fault.direction)
+    if (fault.action === 'reboot') return this.#machines.get(fault.target).kill()
+    if (fault.action === 'power-off') return this.#powerOff(this.#machines.get(fault.target))
+    if (fault.target.endsWith('/containers')) return this.#breakRuntime(fault)
     const service = this.#services.get(fault.target)
     this.#repairs.push(() => service.start())
     if (fault.action === 'kill') await service.stop('SIGKILL')
@@ -70,6 +88,19 @@ export class UpstreamPlane extends HttpsClient implements Plane {
     return controlMachines[leads.indexOf(true)]
   }
 
+  async runningContainers(): Promise<string[]> {
+    const nodes = [...this.#machines.values()].filter(machine => !this.#controls.includes(machine))
+    const command = `${listContainers} | sed 's/status$/environ/' | xargs -r grep -sahoz '^${containerMarker}=.*'`
+    const results = await Promise.all(nodes.map(machine => machine.attempt(command)))
+    return results.flatMap(({ stdout }) => stdout.split('\0').flatMap(variable => variable.split('=')[1] ?? []))
+  }
+
+  async startHangingServer(): Promise<object> {
+    const server = createServer(socket => socket.resume().on('error', () => undefined)).listen(0, this.#ownAddress)
+    await once(server, 'listening')
+    return { url: `https://${this.#ownAddress}:${server.address().port}/` }
+  }
+
   /**
    * The restore follows kubernetes.io: it stops the API servers first, and restarts the other components afterwards.
    */
@@ -90,7 +121,7 @@ export class UpstreamPlane extends HttpsClient implements Plane {
   }
 
   async #start(lab: Lab): Promise<void> {
-    lab.attachSelf()
+    this.#ownAddress = lab.attachSelf()
     for (const name of controlMachines) this.#controls.push(await lab.machine(name))
     this.#commands = new UpstreamCommands(this.#controls, this.#options)
     const servers = this.#controls.slice(0, 2)
@@ -170,11 +201,33 @@ export class UpstreamPlane extends HttpsClient implements Plane {
     }
   }
 
-  async #partition(machine: Machine): Promise<void> {
+  /** The machine boots again at once, but nothing of Kubernetes runs on it. */
+  async #powerOff(machine: Machine): Promise<void> {
+    const services = [...this.#services.values()].filter(service => service.machine === machine)
+    await Promise.all(services.map(service => service.stop('SIGKILL')))
+    await machine.kill()
+    this.#repairs.push(() => Promise.all(services.map(service => service.start())))
+  }
+
+  /** The commands run in the machine's own namespaces, and see only its processes. */
+  async #breakRuntime({ action, target }: PlaneFault): Promise<void> {
+    const machine = this.#machines.get(target.split('/')[0])
+    if (action === 'pause') {
+      await machine.run('pkill -STOP -x containerd')
+      this.#repairs.push(() => machine.run('pkill -CONT -x containerd'))
+      return
+    }
+    if (action !== 'kill') throw new Error(`a runtime can be killed or paused, but there is no ${action}`)
+    await machine.run(`pkill -KILL -x containerd; ${listContainers} | cut -d/ -f3 | xargs -r kill -KILL`)
+    const command = ['containerd', '--config', '/run/lab/containerd.toml']
+    this.#repairs.push(() => this.#services.set(target, new UpstreamService(machine, command)))
+  }
+
+  async #partition(machine: Machine, direction?: 'to' | 'from'): Promise<void> {
     const others = this.#controls.filter(other => other !== machine)
     const links = others.flatMap(other => [
-      [machine, other],
-      [other, machine]
+      ...(direction === 'to' ? [] : [[machine, other]]),
+      ...(direction === 'from' ? [] : [[other, machine]])
     ])
     const onEach = (verb: string) =>
       Promise.all(

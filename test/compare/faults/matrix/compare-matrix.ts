@@ -1,0 +1,93 @@
+// Runs the matrix on kabuki, and prints the cells that differ from upstream's recorded runs.
+//
+// - `--only REGEXP` selects columns by name, and `--jobs` says how many clusters run at a time.
+// - `--sim` runs kabuki in the simulator, with `--seed`.
+// - `--record` adds a run of upstream to the recording, and does not run kabuki. `--replace` discards the older runs.
+// - `--sealed` reports the cells that were held back, instead of the others.
+// - `--cache FOLDER` keeps kabuki's results, and runs only the columns that it lacks.
+
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { Probes } from '../experiment.js'
+import { SimulatedPlane } from '../planes/simulator.js'
+import { ThreadsPlane } from '../planes/threads.js'
+import { upstreamPrograms } from '../planes/upstream-commands.js'
+import { requireUpstream, runOnUpstream } from '../record-upstream.js'
+import { type Runner, runAll } from '../run-all.js'
+import { baseline, type Column, columns, needsPrograms } from './columns.js'
+import { type Cell, columnResultsOf, judgeColumn } from './judge-column.js'
+import { type ColumnResults, readRuns, writeRuns } from './recording.js'
+import { experimentOf } from './run-column.js'
+import { sealedColumns, sealedRows } from './sealed.js'
+
+const options = {
+  only: { type: 'string', default: '' },
+  jobs: { type: 'string', default: '3' },
+  seed: { type: 'string', default: '1' },
+  cache: { type: 'string' },
+  sim: { type: 'boolean', default: false },
+  record: { type: 'boolean' },
+  replace: { type: 'boolean' },
+  sealed: { type: 'boolean', default: false }
+} as const
+
+const isSealed = ({ row, column }: Cell): boolean => sealedRows.includes(row) || sealedColumns.includes(column)
+
+function record(selected: readonly Column[], jobs: number, replaces = false): Promise<boolean> {
+  const programs = requireUpstream(upstreamPrograms.filter(program => program !== 'etcdutl'))
+  const onUpstream: Runner = ({ name }, onStarted) => runOnUpstream(name, onStarted)
+  return runAll(selected.map(experimentOf), jobs, onUpstream, ({ name }, results) => {
+    writeRuns(name, [...(replaces ? [] : readRuns(name)), columnResultsOf(name, results)], programs)
+    console.log(`ran on upstream: ${name}`)
+  })
+}
+
+function withCache(folder: string | undefined, run: Runner): Runner {
+  if (folder === undefined) return run
+  mkdirSync(folder, { recursive: true })
+  return async (experiment, onStarted) => {
+    const file = join(folder, `${experiment.name}.json`)
+    if (!existsSync(file)) writeFileSync(file, JSON.stringify(await run(experiment, onStarted)))
+    return JSON.parse(readFileSync(file, 'utf8'))
+  }
+}
+
+/** Returns whether no cell differs. */
+function report(cells: readonly Cell[]): boolean {
+  const differing = cells.filter(
+    ({ verdict, counts, column }) => verdict === 'differs' && (counts || column === baseline)
+  )
+  for (const { row, column, details } of differing) console.log([`differs: ${row}, ${column}`, ...details].join('\n  '))
+  const counted = cells.filter(({ counts }) => counts)
+  const countOf = (wanted: Cell['verdict']): number => counted.filter(({ verdict }) => verdict === wanted).length
+  const verdicts = `${countOf('matches')} match, ${countOf('varies')} vary on upstream, ${countOf('differs')} differ`
+  console.log(`The fault changes something in ${counted.length} of ${cells.length} cells: ${verdicts}`)
+  return differing.length === 0
+}
+
+export async function compareMatrix(args: string[]): Promise<boolean> {
+  const { values } = parseArgs({ args, options })
+  const jobs = Number(values.jobs)
+  if (!(jobs >= 1)) throw new Error('--jobs takes a positive number')
+  if (values.replace && !values.record) throw new Error('--replace needs --record')
+  const selected = columns.filter(
+    column => new RegExp(values.only).test(column.name) && !(values.sim && needsPrograms(column))
+  )
+  if (selected.length === 0) throw new Error('no column is selected')
+  if (values.record) return record(selected, jobs, values.replace)
+  const onKabuki: Runner = (experiment, onStarted) => {
+    const plane = values.sim ? new SimulatedPlane(experiment, Number(values.seed)) : new ThreadsPlane(experiment)
+    return Probes.run(experiment, plane, onStarted)
+  }
+  const results = new Map<string, ColumnResults>()
+  const experiments = [...new Set([columns[0], ...selected])].map(experimentOf)
+  const hasRun = await runAll(experiments, jobs, withCache(values.cache, onKabuki), ({ name }, columnResults) => {
+    results.set(name, columnResultsOf(name, columnResults))
+  })
+  if (!results.has(baseline)) return false
+  const cells = selected
+    .filter(({ name }) => results.has(name))
+    .flatMap(column => judgeColumn(column, results, values.sim))
+  return report(cells.filter(cell => isSealed(cell) === values.sealed)) && hasRun
+}

@@ -1,0 +1,43 @@
+// Reads and writes what upstream did. Each column has a file, with one line for each row. A fact is followed by its
+// time in each run, by `+` if it has no time, or by `-` if the run did not have it.
+
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import type { Facts } from './observer.js'
+
+/** The facts of each row in one run. */
+export type ColumnResults = Record<string, Facts>
+
+const folder = new URL('../../../../../test/compare/faults/matrix/upstream/', import.meta.url)
+const fileOf = (column: string) => new URL(`${column.toLowerCase().replace(/\W+/g, '-')}.txt`, folder)
+
+export function readRuns(column: string): ColumnResults[] {
+  if (!existsSync(fileOf(column))) return []
+  const [heading, ...lines] = readFileSync(fileOf(column), 'utf8').trimEnd().split('\n')
+  const runs = Array.from({ length: Number.parseInt(heading, 10) }, (): ColumnResults => ({}))
+  for (const line of lines) {
+    const [row, ...facts] = line.split(' | ')
+    for (const [index, run] of runs.entries())
+      run[row] = Object.fromEntries(facts.flatMap(text => parseFact(text, index)))
+  }
+  return runs
+}
+
+function parseFact(text: string, run: number): [string, number | null][] {
+  const [fact, times] = text.split(' @')
+  const time = times.split(',')[run]
+  return time === '-' ? [] : [[fact, time === '+' ? null : Number(time)]]
+}
+
+export const formatTimes = (runs: readonly Facts[], fact: string): string =>
+  runs.map(facts => (fact in facts ? (facts[fact] ?? '+') : '-')).join(',')
+
+export function writeRuns(column: string, runs: readonly ColumnResults[], programs: readonly string[]): void {
+  const lineOf = (row: string): string => {
+    const cells = runs.map(run => run[row])
+    const facts = new Set(cells.flatMap(Object.keys))
+    return [row, ...[...facts].map(fact => `${fact} @${formatTimes(cells, fact)}`)].join(' | ')
+  }
+  mkdirSync(folder, { recursive: true })
+  const heading = `${runs.length} runs of ${programs.join(', ')}`
+  writeFileSync(fileOf(column), `${[heading, ...Object.keys(runs[0]).map(lineOf)].join('\n')}\n`)
+}

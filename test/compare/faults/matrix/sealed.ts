@@ -1,0 +1,18 @@
+// A fifth of the rows and of the columns, drawn at random before any difference was looked at or fixed.
+
+export const sealedRows: readonly string[] = [
+  'awaits-volume',
+  'crash-with-volume',
+  'daemon-update',
+  'drain',
+  'foreground-deletion',
+  'recreate',
+  'scale-up'
+]
+export const sealedColumns: readonly string[] = [
+  'all disks slow',
+  'kubelet restarted',
+  'leading manager paused',
+  'node partitioned',
+  'one disk slow'
+]
