@@ -16,6 +16,7 @@ import type { ContainerReport, ContainerRuntime } from './container-runtime-inte
 import { defaultBackOff, reducedBackOff } from './crash-back-off.js'
 import { Evictor } from './eviction/evictor.js'
 import { NodePressure } from './eviction/node-pressure.js'
+import { PodObjectCache } from './inputs/pod-object-cache.js'
 import { ServiceCache } from './inputs/service-cache.js'
 import { resolveNodeConfig } from './node/node-config.js'
 import { NodeAgent, resolveNodeIntervals } from './node/registration-and-heartbeat.js'
@@ -162,6 +163,7 @@ export function assembleKubelet(
 /** Creates the clients, caches and settings that all pod workers of the node share. */
 function createPodDependencies(ctx: Context<unknown>, client: ApiClient, options: KubeletOptions) {
   const gates = gatesOf(options.gates)
+  const objects = new ObjectWatches(ctx, client)
   return {
     ctx,
     client,
@@ -171,7 +173,8 @@ function createPodDependencies(ctx: Context<unknown>, client: ApiClient, options
     health: ctx.port(grpcHealthPort),
     crypto: () => ctx.port(cryptoPort),
     addresses: new PodAddressAllocator(options.podPrefix),
-    objects: new ObjectWatches(ctx, client),
+    objects,
+    podObjects: new PodObjectCache(ctx, client, objects),
     services: new ServiceCache(ctx, client),
     faults: new PodFaults(options.faults),
     podDelayMs: options.podDelayMs ?? 0,

@@ -12,6 +12,7 @@ import type { NodeLoad } from './admission/predicates.js'
 import type { ContainerRuntime } from './container-runtime-interface.js'
 import { isEphemeral } from './container-state-snapshot.js'
 import type { BackOffConfig } from './crash-back-off.js'
+import type { PodObjectCache } from './inputs/pod-object-cache.js'
 import type { ServiceCache } from './inputs/service-cache.js'
 import type { KubeletNodeConfig } from './node/build-node-status-and-lease.js'
 import type { NodeRuntimes } from './node/runtime-selection.js'
@@ -46,6 +47,7 @@ export interface NodeHost {
   readonly crypto: () => Ref<CryptoProtocol>
   readonly addresses: PodAddressAllocator
   readonly objects: ObjectWatches
+  readonly podObjects: PodObjectCache
   readonly services: ServiceCache
   readonly facts: KubeletNodeConfig
   /** This is absent if devices are simulated. */

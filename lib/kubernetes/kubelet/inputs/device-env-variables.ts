@@ -3,7 +3,6 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { setOwn } from '../../../runtime/std/index.js'
-import { resources } from '../../client/index.js'
 import { containerClaimsOf, isReservedFor, podClaimsOf, resolvePodClaim } from '../../devices/index.js'
 import type { Container, Pod, ResourceClaim } from '../../kinds/index.js'
 import type { PodHost } from '../pod-worker-dependencies.js'
@@ -21,10 +20,7 @@ export function* fetchDeviceEnv(host: PodHost, pod: Pod, container: Container): 
     if (claimRef === undefined || 'error' in claimRef)
       return { ok: false, message: claimRef?.error ?? `no resource claim ${name}` }
     if (claimRef.name === undefined) continue
-    const read = yield* host.client.get(resources.resourceClaims, {
-      namespace: pod.metadata.namespace,
-      name: claimRef.name
-    })
+    const read = yield* host.podObjects.readClaim(pod, claimRef.name)
     if (!read.ok) return { ok: false, message: `failed to fetch ResourceClaim ${claimRef.name}: ${read.error.message}` }
     const key = `${pod.metadata.namespace}/${claimRef.name}`
     if (!isReservedFor(pod, read.value))

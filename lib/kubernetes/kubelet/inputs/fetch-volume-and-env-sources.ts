@@ -2,7 +2,7 @@
 // containers. A failure is returned as upstream's error message, and the caller retries.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type Resource, resourcePath, resources } from '../../client/index.js'
+import { resourcePath, resources } from '../../client/index.js'
 import type { DownwardApiContext } from '../../container-environment/index.js'
 import {
   buildEnvironment,
@@ -11,7 +11,6 @@ import {
   serviceVariables
 } from '../../container-environment/index.js'
 import type { ConfigMap, Container, Pod, Secret } from '../../kinds/index.js'
-import type { ApiObject } from '../../object/index.js'
 import type { PodHost } from '../pod-worker-dependencies.js'
 import type { TokenSpec } from '../volumes/volume-files.js'
 import { fetchDeviceEnv } from './device-env-variables.js'
@@ -38,8 +37,10 @@ export function* fetchEnvironment(
   isSimulated: boolean
 ): Flow<EnvironmentResult> {
   const needed = environmentSources(container)
-  const configMaps = yield* fetchAll<ConfigMap>(host, pod, resources.configMaps, needed.configMaps)
-  const secrets = yield* fetchAll<Secret>(host, pod, resources.secrets, needed.secrets)
+  const configMaps = yield* host.podObjects.read<ConfigMap>(pod, 'configMaps', needed.configMaps)
+  if (configMaps.error !== undefined) return { ok: false, message: configMaps.error }
+  const secrets = yield* host.podObjects.read<Secret>(pod, 'secrets', needed.secrets)
+  if (secrets.error !== undefined) return { ok: false, message: secrets.error }
   const { namespace = '' } = pod.metadata
   const links = pod.spec.enableServiceLinks !== false
   const services = yield* host.services.list()
@@ -49,8 +50,8 @@ export function* fetchEnvironment(
   if (typeof fileValues === 'string') return { ok: false, message: fileValues }
   const sources = {
     fileValues,
-    configMap: (name: string) => configMaps.get(name),
-    secret: (name: string) => secrets.get(name)
+    configMap: (name: string) => configMaps.found.get(name),
+    secret: (name: string) => secrets.found.get(name)
   }
   const devices = yield* fetchDeviceEnv(host, pod, container)
   if (!devices.ok) return devices
@@ -65,21 +66,6 @@ export const downwardApiContext = ({ facts }: PodHost, podIp: string): DownwardA
   twinPrefix: facts.secondaryPrefix,
   allocatable: facts.capacity
 })
-
-// Objects that cannot be fetched are omitted. The code that needs them reports them as missing.
-export function* fetchAll<T extends ApiObject>(
-  host: PodHost,
-  pod: Pod,
-  resource: Resource<T>,
-  names: ReadonlySet<string>
-): Flow<Map<string, T>> {
-  const found = new Map<string, T>()
-  for (const name of names) {
-    const result = yield* host.client.get(resource, { namespace: pod.metadata.namespace, name })
-    if (result.ok) found.set(name, result.value)
-  }
-  return found
-}
 
 /** Returns undefined if the token request fails. */
 export function* fetchToken(host: PodHost, pod: Pod, { audience, seconds }: TokenSpec): Flow<FetchedToken | undefined> {

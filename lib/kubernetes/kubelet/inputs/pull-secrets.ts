@@ -2,10 +2,9 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { decodeBase64, decodeUtf8 } from '../../../runtime/std/index.js'
-import { resources } from '../../client/index.js'
 import type { Pod, Secret } from '../../kinds/index.js'
 import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
-import { fetchAll } from './fetch-volume-and-env-sources.js'
+import { pullSecretNamesOf } from './pod-object-cache.js'
 
 const dataKeyBySecretType = new Map([
   ['kubernetes.io/dockerconfigjson', '.dockerconfigjson'],
@@ -16,8 +15,8 @@ export function* fetchPullSecrets(
   host: PodHost,
   pod: Pod
 ): Flow<{ readonly secrets: readonly string[]; readonly missing: readonly string[] }> {
-  const names = new Set((pod.spec.imagePullSecrets ?? []).flatMap(({ name = '' }) => (name === '' ? [] : [name])))
-  const found = yield* fetchAll<Secret>(host, pod, resources.secrets, names)
+  const names = pullSecretNamesOf(pod)
+  const { found } = yield* host.podObjects.read<Secret>(pod, 'secrets', names)
   const secrets = [...found.values()].flatMap(({ type = '', data }) => {
     const text = data?.[dataKeyBySecretType.get(type) ?? '']
     return text === undefined ? [] : [decodeUtf8(decodeBase64(text))]

@@ -1,5 +1,5 @@
 // Caches the cluster's Services for the environment variables of containers. Like upstream's kubelet it uses a single
-// watch, so starting a container needs no extra request. The watch starts on first use.
+// watch, so starting a container needs no extra request. The watch starts when a pod first needs it.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, Informer, resources } from '../../client/index.js'
@@ -18,16 +18,19 @@ export class ServiceCache {
     this.#client = client
   }
 
+  start(): Informer<Service> {
+    this.#informer ??= new Informer<Service>(this.#ctx, this.#client, { resource: resources.services })
+    this.#informer.start()
+    return this.#informer
+  }
+
   /** Returns undefined if the informer does not sync in time. */
   *list(): Flow<Iterable<Service> | undefined> {
-    if (this.#informer === undefined) {
-      this.#informer = new Informer<Service>(this.#ctx, this.#client, { resource: resources.services })
-      this.#informer.start()
-    }
-    for (let waitedMs = 0; !this.#informer.synced; waitedMs += pollMs) {
+    const informer = this.start()
+    for (let waitedMs = 0; !informer.synced; waitedMs += pollMs) {
       if (waitedMs >= syncTimeoutMs) return undefined
       yield* sleep('monotonic', pollMs)
     }
-    return this.#informer.store.values()
+    return informer.store.values()
   }
 }

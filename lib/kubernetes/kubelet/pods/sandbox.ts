@@ -4,7 +4,7 @@
 // The pod's address is not reused for another pod until the runtime has stopped the sandbox.
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
-import { podClaimsOf } from '../../devices/index.js'
+import { podClaimsOf, resolvePodClaim } from '../../devices/index.js'
 import type { Pod } from '../../kinds/index.js'
 import type { PodRejection } from '../admission/predicates.js'
 import type { ContainerReport, SandboxReport, VolumeFiles } from '../container-runtime-interface.js'
@@ -53,6 +53,10 @@ export class PodSandbox {
   #assignedLabels: string | undefined
   #mountTries = 0
   #holdsDevices = false
+  // These steps need the API, so they are not repeated when a container restarts.
+  #areVolumesAttached = false
+  #areDevicesPrepared = false
+  #watchesInputs = false
 
   constructor(host: PodHost, owner: PodSandboxOwner) {
     this.#host = host
@@ -108,6 +112,7 @@ export class PodSandbox {
   *#prepare(): Flow<number | undefined> {
     const { facts, addresses } = this.#host
     if (!this.#owner.containers.hasRuns && !(yield* this.#chooseRuntime())) return runtimeRetryMs
+    if (!this.#watchesInputs) this.#watchInputs()
     // As in upstream, volumes are mounted first, so a pod that waits for them has no sandbox or address yet.
     if (this.#volumes !== undefined && !(yield* this.#volumes.mount())) {
       const { rejection } = this.#volumes
@@ -116,12 +121,34 @@ export class PodSandbox {
       if (this.#volumes.isWaiting) return attachPollMs
       return Math.min(mountRetryMs.min * 2 ** this.#mountTries++, mountRetryMs.max)
     }
-    if (this.#host.runtime.model !== undefined && !(yield* awaitAttachments(this.#host, this))) return driverPollMs
-    if (!(yield* this.#prepareDevices())) return deviceRetryMs
+    if (this.#host.runtime.model !== undefined) {
+      this.#areVolumesAttached ||= yield* awaitAttachments(this.#host, this)
+      if (!this.#areVolumesAttached) return driverPollMs
+    }
+    this.#areDevicesPrepared ||= yield* this.#prepareDevices()
+    if (!this.#areDevicesPrepared) return deviceRetryMs
     if (this.pod.spec.hostNetwork === true) this.#ip = facts.hostIp
     this.#ip ??= addresses.allocate(this.#owner.uid)
     if (this.#ip === undefined) return this.#reportFailure(`no address is left in ${facts.podCidrs[0]}`, addressRetryMs)
     return this.#host.runtime.capabilities.programs ? yield* this.#run(this.#ip) : undefined
+  }
+
+  /** Starts to cache what the containers need from the API, which may be unavailable by the time that they start. */
+  #watchInputs(): void {
+    const { runtime, podObjects, services } = this.#host
+    this.#watchesInputs = true
+    if (!this.#readsEnvironments) return
+    podObjects.watchEnvironment(this.pod)
+    if (!runtime.capabilities.registries) return
+    podObjects.watchPullSecrets(this.pod)
+    // A pull can take minutes, and the Services are read only after it.
+    services.start()
+  }
+
+  /** Whether every container gets its variables. Beside mocks, most containers do not. */
+  get #readsEnvironments(): boolean {
+    const { capabilities, runsMocks, model } = this.#host.runtime
+    return (capabilities.programs && runsMocks !== true) || model !== undefined
   }
 
   /**
@@ -194,6 +221,7 @@ export class PodSandbox {
   /** Called when the runtime has lost all state of the pod. */
   handleRuntimeLost(): void {
     this.#report = undefined
+    this.#areDevicesPrepared = false
     this.#volumes?.unmount()
   }
 
@@ -257,6 +285,10 @@ export class PodSandbox {
   /** Resumes managing the address, volumes and devices of containers that were started before a kubelet restart. */
   *resume(): Flow<void> {
     if (this.#host.runtime.capabilities.programs) this.#host.ctx.run(this.#assignAddress())
+    this.#areVolumesAttached = true
+    this.#watchInputs()
+    if (this.#readsEnvironments) this.#host.services.start()
+    if (this.#readsEnvironments) this.#host.ctx.run(this.#cacheClaims())
     if (this.#volumes !== undefined) yield* this.#volumes.resume()
     // Preparing a claim again is harmless. The call is retried, because the driver may not have registered with the new
     // kubelet yet.
@@ -264,11 +296,24 @@ export class PodSandbox {
     if (draDrivers === undefined || podClaimsOf(this.pod).length === 0) return
     this.#holdsDevices = true
     while ((yield* draDrivers.prepare(this.pod, true)) !== undefined) yield* sleep('monotonic', driverPollMs)
+    this.#areDevicesPrepared = true
+  }
+
+  /** Upstream's kubelet has the devices of running pods in a checkpoint. */
+  *#cacheClaims(): Flow<void> {
+    for (const podClaim of podClaimsOf(this.pod)) {
+      const claim = resolvePodClaim(this.pod, podClaim)
+      if ('error' in claim || claim.name === undefined || !this.#watchesInputs) continue
+      yield* this.#host.podObjects.readClaim(this.pod, claim.name)
+    }
   }
 
   /** Releases the volumes, devices and address of a terminated pod. The status continues to show the address. */
   release(): void {
     this.#volumes?.release()
+    this.#host.podObjects.release(this.#owner.uid)
+    this.#watchesInputs = false
+    this.#areDevicesPrepared = false
     this.#host.devicePlugins?.release(this.#owner.uid)
     if (this.#volumes !== undefined && this.#host.csiDrivers?.hasVolumesOf(this.#owner.uid) === true)
       this.#host.ctx.run(this.#volumes.unpublish())

@@ -1,15 +1,23 @@
-// Watches the ConfigMaps and Secrets that are mounted by this node's pods. Each object has one watch by name for as
+// Watches the ConfigMaps and Secrets that this node's pods refer to. Each object has one watch by name for as
 // long as a pod uses it. As in upstream's watch-based manager, the watch stops if the object is immutable.
 //
 // Trust bundles and certificate requests are watched as whole collections, also once and only while a pod needs them.
 
-import { sleep } from '../../../runtime/actor/index.js'
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, Informer, type InformerOptions, resources } from '../../client/index.js'
 import type { ConfigMap, Secret } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
 
 export type ProjectedObject = ConfigMap | Secret
 export type ProjectedKind = 'configMaps' | 'secrets'
+
+/** Upstream waits this long for a new watch. */
+const syncTimeoutMs = 1_000
+const syncPollMs = { min: 1, max: 50 }
+
+/** Returns upstream's error message for a watch that has not synced in time. */
+export const cacheSyncFailure = (kind: ProjectedKind): string =>
+  `failed to sync ${kind === 'secrets' ? 'secret' : 'configmap'} cache: timed out waiting for the condition`
 
 /** Receives the current object and then every change. The argument is undefined if the object does not exist. */
 type Watcher = (object: ProjectedObject | undefined) => void
@@ -40,11 +48,35 @@ export class ObjectWatches {
 
   /** Returns a function that removes the watcher. The watch stops when its last watcher is removed. */
   watch(kind: ProjectedKind, namespace: string, name: string, watcher: Watcher): () => void {
-    const key = `${kind}/${namespace}/${name}`
+    const key = keyOf(kind, namespace, name)
     const entry = this.#entries.get(key) ?? this.#startWatch(key, kind, namespace, name)
     entry.watchers.add(watcher)
     if (entry.informer.synced) watcher(currentObject(entry))
     return this.#releaser(key, entry, watcher)
+  }
+
+  isSynced(kind: ProjectedKind, namespace: string, name: string): boolean {
+    return this.#entries.get(keyOf(kind, namespace, name))?.informer.synced === true
+  }
+
+  /** Returns the last known state of a watched object. */
+  find(kind: ProjectedKind, namespace: string, name: string): ProjectedObject | undefined {
+    const entry = this.#entries.get(keyOf(kind, namespace, name))
+    return entry && currentObject(entry)
+  }
+
+  /** Waits briefly for the watches of these objects. Returns the name of one whose watch has still not synced. */
+  *awaitSync(kind: ProjectedKind, namespace: string, names: ReadonlySet<string>): Flow<string | undefined> {
+    const deadlineMs = this.#ctx.nowMs + syncTimeoutMs
+    let pollMs = syncPollMs.min
+    for (const name of names) {
+      while (!this.isSynced(kind, namespace, name)) {
+        if (this.#ctx.nowMs >= deadlineMs) return name
+        yield* sleep('monotonic', pollMs)
+        pollMs = Math.min(2 * pollMs, syncPollMs.max)
+      }
+    }
+    return undefined
   }
 
   /**
@@ -121,5 +153,7 @@ export class ObjectWatches {
     )
   }
 }
+
+const keyOf = (kind: ProjectedKind, namespace: string, name: string): string => `${kind}/${namespace}/${name}`
 
 const currentObject = ({ informer }: WatchEntry): ProjectedObject | undefined => [...informer.store.values()][0]

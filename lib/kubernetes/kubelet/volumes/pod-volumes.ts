@@ -10,12 +10,12 @@ import { BackOff, resources } from '../../client/index.js'
 import type { PersistentVolume, Pod, Volume } from '../../kinds/index.js'
 import { claimNameOf, claimNamesOf, localVolumesPath } from '../../volumes/index.js'
 import { resolvedFlow, type VolumeFiles } from '../container-runtime-interface.js'
-import { downwardApiContext, type FetchedToken, fetchAll, fetchToken } from '../inputs/fetch-volume-and-env-sources.js'
+import { downwardApiContext, type FetchedToken, fetchToken } from '../inputs/fetch-volume-and-env-sources.js'
 import { withMissingInputHint } from '../inputs/missing-input-hint.js'
 import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 import { CertificateSources, hasCertificates } from './certificate-sources.js'
 import { type ClaimedVolume, localPath } from './claimed-volume.js'
-import type { ProjectedKind, ProjectedObject } from './configmap-secret-watches.js'
+import { cacheSyncFailure, type ProjectedKind, type ProjectedObject } from './configmap-secret-watches.js'
 import { CsiVolumes } from './csi-volumes.js'
 import { describeDataLoss } from './data-loss-warning.js'
 import { type ExpandableVolume, expandVolume } from './expansion.js'
@@ -36,10 +36,12 @@ import {
 const localMounts = '/var/lib/kubelet/plugins/kubernetes.io/local-volume/mounts'
 const rootCa = 'kube-root-ca.crt'
 const watchPollMs = 5
-const watchTimeoutMs = 500 // If the shared watch has not delivered an object by then, it is fetched directly.
+const watchTimeoutMs = 500 // How long a mount waits for an object that another component is about to create.
 const resumeRetryMs = { baseMs: 250, maxMs: 30_000 }
 const expansionPollMs = 10_000
 const renewalRetryMs = 60_000 // This matches the sync period of upstream's kubelet.
+
+const projectedKinds = ['configMaps', 'secrets'] as const
 
 const tokenKeyOf = ({ audience, seconds }: TokenSpec): string => `${seconds} ${audience}`
 
@@ -64,6 +66,8 @@ export class PodVolumes {
   readonly #csi: CsiVolumes
   readonly #releases = new Map<string, () => void>() // Functions that stop the watches.
   #files: readonly VolumeFiles[] | undefined
+  /** The files that were mounted when the pod's runtime died or was replaced. */
+  #lastFiles: readonly VolumeFiles[] | undefined
   #lastBuildOk = true
   #certificates: CertificateSources | undefined
   #resuming: FlowHandle | undefined
@@ -91,16 +95,20 @@ export class PodVolumes {
   /** Returns false if the volumes cannot be mounted yet. The reason is reported as an event. */
   *mount(): Flow<boolean> {
     if (this.#files !== undefined) return true
-    yield* this.#fetch()
-    const built = this.#build()
+    const built = this.#lastFiles === undefined ? yield* this.#fetchAndBuild() : this.#rebuild(this.#lastFiles)
     const result = built.ok ? yield* this.#provide(built) : built
     if (result.ok) this.#files ??= result.volumes
     else this.#reportFailure(result)
-    this.#watch()
     for (const { of: volumeName, name } of result.ok ? result.volumes : []) this.#watchForCleanup(volumeName, name)
     if (result.ok && this.#expandableVolumes().length > 0) this.#expanding ??= this.#host.ctx.run(this.#expandLoop())
     if (this.#tokens.size > 0) this.#renewing ??= this.#host.ctx.run(this.#renew())
     return result.ok
+  }
+
+  /** Upstream's volumes stay mounted when the runtime dies, so they need neither the API nor their sources again. */
+  #rebuild(lastFiles: readonly VolumeFiles[]): VolumesResult {
+    const built = this.#build()
+    return built.ok ? built : { ok: true, volumes: lastFiles }
   }
 
   /** Arranges for a volume of the local provisioner to be removed when its PersistentVolume is deleted. */
@@ -223,6 +231,7 @@ export class PodVolumes {
 
   /** Called when the pod's runtime has died or is replaced. The next `mount` provides the volumes again. */
   unmount(): void {
+    this.#lastFiles = this.#files ?? this.#lastFiles
     this.#files = undefined
   }
 
@@ -289,21 +298,21 @@ export class PodVolumes {
     }
   }
 
-  *#fetch(): Flow<void> {
+  *#fetchAndBuild(): Flow<VolumesResult> {
     const { pod } = this.#owner
     if (this.#certificates === undefined && hasCertificates(pod)) yield* this.#startCertificates()
     const needed = volumeSources(pod)
-    if (needed.configMaps.has(rootCa)) yield* this.#awaitSharedWatch('configMaps', rootCa)
-    for (const kind of ['configMaps', 'secrets'] as const) {
-      const missing = new Set(
-        [...needed[kind]].filter(name => name !== rootCa || !this.#objects.has(`${kind}/${name}`))
-      )
-      const found = yield* fetchAll<ProjectedObject>(this.#host, pod, resources[kind], missing)
-      for (const [name, object] of found) this.#objects.set(`${kind}/${name}`, object)
+    for (const kind of projectedKinds) for (const name of needed[kind]) this.#watchOne(kind, name)
+    if (needed.configMaps.has(rootCa)) yield* this.#awaitRootCa()
+    for (const kind of projectedKinds) {
+      const unsynced = yield* this.#host.objects.awaitSync(kind, pod.metadata.namespace ?? '', needed[kind])
+      if (unsynced !== undefined)
+        return { ok: false, volume: volumeNameOf(pod, kind, unsynced), message: cacheSyncFailure(kind) }
     }
     yield* this.#fetchTokens()
     for (const name of claimNamesOf(pod)) yield* this.#fetchClaim(name)
     yield* this.#csi.publish(this.#claims)
+    return this.#build()
   }
 
   /** Waits briefly for the certificates, so that a fast signer causes no FailedMount event. */
@@ -326,13 +335,10 @@ export class PodVolumes {
     this.#claims.set(name, { claim: claim.value, volume: volume?.ok === true ? volume.value : undefined })
   }
 
-  /**
-   * Waits for an object that nearly every pod mounts and that rarely changes. One watch serves all pods of the
-   * namespace on this node.
-   */
-  *#awaitSharedWatch(kind: ProjectedKind, name: string): Flow<void> {
-    this.#watchOne(kind, name)
-    for (let waitedMs = 0; waitedMs < watchTimeoutMs && !this.#objects.has(`${kind}/${name}`); waitedMs += watchPollMs)
+  /** Nearly every pod mounts this ConfigMap, which appears a moment after its namespace. */
+  *#awaitRootCa(): Flow<void> {
+    const key = `configMaps/${rootCa}`
+    for (let waitedMs = 0; waitedMs < watchTimeoutMs && !this.#objects.has(key); waitedMs += watchPollMs)
       yield* sleep('monotonic', watchPollMs)
   }
 
@@ -378,13 +384,6 @@ export class PodVolumes {
     )
   }
 
-  #watch(): void {
-    const needed = volumeSources(this.#owner.pod)
-    for (const kind of ['configMaps', 'secrets'] as const)
-      for (const name of needed[kind])
-        if (this.#objects.get(`${kind}/${name}`)?.immutable !== true) this.#watchOne(kind, name)
-  }
-
   #watchOne(kind: ProjectedKind, name: string): void {
     const key = `${kind}/${name}`
     if (this.#releases.has(key)) return
@@ -427,6 +426,13 @@ export class PodVolumes {
     const text = `${operation}.${step} failed for volume "${volume}" : ${withMissingInputHint(this.#host.runtime, pod.metadata.namespace ?? '', message)}`
     this.#host.recorder.event(eventReferenceOf({ pod }), 'Warning', reason, text)
   }
+}
+
+/** Returns the name of the first volume that projects the object. */
+function volumeNameOf(pod: Pod, kind: ProjectedKind, name: string): string {
+  const projects = (volume: Volume): boolean =>
+    volumeSources({ ...pod, spec: { ...pod.spec, volumes: [volume] } })[kind].has(name)
+  return pod.spec.volumes?.find(projects)?.name ?? ''
 }
 
 function isSame(a: VolumeFiles, b: VolumeFiles): boolean {
