@@ -44,6 +44,7 @@ export const containers: Actor<ContainersProtocol & Revisable<ContainersArgs>, C
     // The kubelet's requests about containers.
     start: (_ctx, { children }, config) => children.start(config),
     list: (_ctx, { children }) => children.list(),
+    ping: () => undefined,
     setPaused: (_ctx, { children }, { id, isPaused }) => children.setPaused(id, isPaused),
     resumeThread: (_ctx, { children }, { id }) => children.resumeThread(id),
     remove: (_ctx, { children }, { id }) => children.remove(id),

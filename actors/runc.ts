@@ -70,6 +70,7 @@ export const runc: Actor<Protocol, Record<never, never>, RuncState> = {
     // The kubelet's requests about containers.
     start: (ctx, { containers }, config) => containers.start(config, () => ctx.defer()),
     list: (_ctx, { containers }) => containers.list(),
+    ping: () => undefined,
     setPaused: (_ctx, { containers }, request) => containers.setPaused(request),
     remove: (_ctx, { containers }, { id }) => containers.remove(id),
 

@@ -62,7 +62,8 @@ export function createNodeRuntimes(
     machine,
     actor,
     ensureStarted: () => startActor(actor),
-    onRunning: () => listener.actorResponded(actor, runtime())
+    onRunning: () => listener.actorResponded(actor, runtime()),
+    onUnresponsive: () => listener.actorFailed(actor, runtime())
   })
   const pullMock = (image: string): PullResult => {
     const pulled = pull(image)

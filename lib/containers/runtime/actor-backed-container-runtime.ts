@@ -40,6 +40,8 @@ export interface ActorRuntimeOptions {
   readonly ensureStarted: () => void
   /** Called when a successful reply shows that the runtime's actor is running. */
   readonly onRunning: () => void
+  /** Called when the runtime's actor is needed, but does not reply or does not start. */
+  readonly onUnresponsive: () => void
 }
 
 const listTimeoutMs = 5_000
@@ -81,10 +83,24 @@ export abstract class ActorRuntime {
       this.#podsOnDisk = found.ok ? found.value : []
     }
     const listed: Outcome<readonly ContainerReport[]> = yield* ask(this.#options.actor, listTimeoutMs, 'list')
-    if (!listed.ok && listed.error.code !== 'unreachable') return false
+    if (!listed.ok && listed.error.code !== 'unreachable') {
+      this.#options.onUnresponsive()
+      return false
+    }
     if (listed.ok) this.#options.onRunning()
     this.#reports = listed.ok ? listed.value : []
     return true
+  }
+
+  *checkHealth(): Flow<'up' | 'dead' | 'hung'> {
+    const outcome = yield* ask(this.#options.actor, listTimeoutMs, 'ping')
+    if (outcome.ok) {
+      this.#options.onRunning()
+      return 'up'
+    }
+    const { code } = outcome.error
+    if (code === 'unreachable') this.#options.ensureStarted()
+    return code === 'unreachable' || code === 'down' ? 'dead' : 'hung'
   }
 
   recoveredContainers(pod: Pod): readonly ContainerReport[] {
@@ -148,6 +164,7 @@ export abstract class ActorRuntime {
     for (let attempt = 1; ; attempt++) {
       const outcome = yield* request()
       if (outcome.ok) this.#options.onRunning()
+      else if (attempt === attemptsMax) this.#options.onUnresponsive()
       if (outcome.ok || !outcome.error.definite || attempt === attemptsMax) return outcome
       if (outcome.error.code !== 'unreachable' && outcome.error.code !== 'overloaded') return outcome
       if (outcome.error.code === 'unreachable') this.#options.ensureStarted()

@@ -73,6 +73,8 @@ export interface ContainerService {
    */
   start(config: ContainerConfig): ContainerReport
   list(): readonly ContainerReport[]
+  /** Replies at once, which shows that the runtime is alive. */
+  ping(): void
   /**
    * Replies once the container's processes are frozen or thawed. It is not an error if the container is not running.
    */

@@ -25,7 +25,7 @@ export interface StandInRuntimeOptions extends ActorRuntimeOptions {
   readonly runsMocks?: boolean
 }
 
-const startTimeoutMs = 30_000
+const startTimeoutMs = 120_000 // The default of upstream's --runtime-request-timeout.
 
 export const standInCapabilities: RuntimeCapabilities = {
   programs: true,

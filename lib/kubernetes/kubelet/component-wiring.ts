@@ -20,6 +20,7 @@ import { PodObjectCache } from './inputs/pod-object-cache.js'
 import { ServiceCache } from './inputs/service-cache.js'
 import { resolveNodeConfig } from './node/node-config.js'
 import { NodeAgent, resolveNodeIntervals } from './node/registration-and-heartbeat.js'
+import { RuntimeHealth } from './node/runtime-health.js'
 import type { NodeRuntimes } from './node/runtime-selection.js'
 import { NodeShutdown } from './node/shutdown.js'
 import { UsageCollector } from './node/usage-collector.js'
@@ -72,6 +73,8 @@ export interface RuntimeListener {
   readonly containerExited: (report: ContainerReport) => void
   /** Reports that a runtime's actor is running, so that the kubelet can monitor it. */
   readonly actorResponded: (address: string, runtime: ContainerRuntime) => void
+  /** Reports that a runtime's actor was needed and did not reply. */
+  readonly actorFailed: (address: string, runtime: ContainerRuntime) => void
   /** Reports a change that belongs in the Node's status. */
   readonly statusChanged: () => void
 }
@@ -97,7 +100,8 @@ export function assembleKubelet(
 
   const runtimes = createRuntimes({
     containerExited: report => workers.handleExit(report),
-    actorResponded: (address, runtime) => runtimeMonitor.monitor(address, runtime),
+    actorResponded: (address, runtime) => runtimeMonitor.handleResponse(address, runtime),
+    actorFailed: (address, runtime) => runtimeHealth.recordFailure(address, runtime),
     statusChanged
   })
   const plugins = createPlugins(ctx, client, options, {
@@ -109,7 +113,8 @@ export function assembleKubelet(
   const { recorder } = podHost
   const pressure = new NodePressure()
   const workers: PodWorkers = new PodWorkers(ctx, podHost, pressure, delayMs => ctx.timer('pods', 'cluster', delayMs))
-  const runtimeMonitor = new RuntimeMonitor(ctx, workers)
+  const runtimeHealth = new RuntimeHealth(ctx, areAllAvailable => workers.setSuspended(!areAllAvailable))
+  const runtimeMonitor = new RuntimeMonitor(ctx, workers, runtimeHealth)
   const containerRequests = new ContainerRequests(workers)
 
   const evictionDependencies = {
@@ -131,6 +136,7 @@ export function assembleKubelet(
     facts,
     pressure,
     runtime: runtimes.defaultRuntime,
+    runtimeHealth,
     isRebooted: options.boot !== undefined,
     ...resolveNodeIntervals(options, !runtimes.defaultRuntime.capabilities.programs),
     ...(plugins && { plugins: () => plugins.status }),

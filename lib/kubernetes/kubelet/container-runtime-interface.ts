@@ -289,6 +289,8 @@ export interface ContainerRuntime {
    * caller must retry.
    */
   recover(): Flow<boolean>
+  /** Asks whether the runtime responds. This is absent if the runtime is a part of the kubelet. */
+  checkHealth?(): Flow<'up' | 'dead' | 'hung'>
 
   // Sandboxes.
   /** Returns the sandboxes that `recover` found. */

@@ -71,6 +71,8 @@ export interface NodeHost {
    * Allocates the resources that an admitted pod's spec currently requests. Returns the reason if that is not possible.
    */
   resize(pod: Pod): ResizeRejection | undefined
+  /** Whether pod syncs are skipped, because a container runtime does not respond. */
+  isSuspended(): boolean
   /** Schedules another sync of the pod no later than `atMs`, on the cluster clock. */
   wakeAt(uid: string, atMs: number): void
   /** Reports that the pod's worker has finished and has cleaned up everything on this node. */

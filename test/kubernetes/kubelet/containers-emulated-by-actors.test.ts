@@ -363,7 +363,7 @@ t.test('a container whose start timed out does not run beside its replacement', 
   cluster.until('the runtime has started', () => cluster.ready('first'))
   injectChange(cluster.world, { fault: 'pauseThread', thread: containersAddress })
   cluster.create('web', specWith('nginx:1.27'))
-  cluster.until('the start fails', () => cluster.status('web')?.state?.waiting?.reason === 'RunContainerError')
+  cluster.until('the start fails', () => cluster.events('web').some(event => event.startsWith('Failed:')), 180_000)
   injectChange(cluster.world, { fault: 'resumeThread', thread: containersAddress })
   cluster.advance(60_000)
   t.hasStrict(cluster.status('web'), { ready: true, restartCount: 0 })

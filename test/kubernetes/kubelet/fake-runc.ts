@@ -73,6 +73,7 @@ export function fakeRunc(): FakeRunc {
         return report
       },
       list: (_ctx, { containers }) => [...containers],
+      ping: () => undefined,
       remove: () => undefined,
       refresh: () => undefined
     }

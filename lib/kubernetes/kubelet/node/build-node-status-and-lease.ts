@@ -9,6 +9,9 @@ import type { NodeProblem } from '../eviction/node-pressure.js'
 import type { HostMount } from '../sandbox-and-container-config.js'
 import { runtimeHandlerStatuses } from './runtime-handlers.js'
 
+/** A problem that a condition of the node reports. */
+export type ReportedProblem = NodeProblem | 'runtime'
+
 export interface KubeletNodeConfig {
   readonly name: string
   readonly hostIp: string // The node's primary address.
@@ -89,7 +92,7 @@ export function nodeStatus(
   config: KubeletNodeConfig,
   { status: old, metadata: { annotations } }: Pick<Node, 'metadata' | 'status'>,
   nowMs: number,
-  problems: readonly NodeProblem[] = []
+  problems: readonly ReportedProblem[] = []
 ): NodeStatus {
   const capacity = { ...extendedResourcesOf(old?.capacity), ...config.capacity }
   return {
@@ -167,53 +170,57 @@ const conditionText = (
   event
 })
 
-/** Lists each node condition with the problem that affects it, and its healthy and unhealthy states. */
-const conditionTable: readonly (readonly [
-  type: string,
-  ailment: NodeProblem,
-  well: ConditionText,
-  ill: ConditionText
-])[] = [
+/** The problems that make a node not ready, with their messages in upstream's order. */
+const readinessProblems: readonly (readonly [ReportedProblem, string])[] = [
+  ['runtime', 'container runtime is down'],
+  ['shutdown', 'node is shutting down']
+]
+
+/** Lists each pressure condition with its healthy and unhealthy states. */
+const pressureTable: readonly (readonly [type: NodeProblem, healthy: ConditionText, unhealthy: ConditionText])[] = [
   [
-    'MemoryPressure',
     'MemoryPressure',
     conditionText('False', 'KubeletHasSufficientMemory', 'kubelet has sufficient memory available'),
     conditionText('True', 'KubeletHasInsufficientMemory', 'kubelet has insufficient memory available')
   ],
   [
     'DiskPressure',
-    'DiskPressure',
     conditionText('False', 'KubeletHasNoDiskPressure', 'kubelet has no disk pressure'),
     conditionText('True', 'KubeletHasDiskPressure', 'kubelet has disk pressure')
   ],
   [
     'PIDPressure',
-    'PIDPressure',
     conditionText('False', 'KubeletHasSufficientPID', 'kubelet has sufficient PID available'),
     conditionText('True', 'KubeletHasInsufficientPID', 'kubelet has insufficient PID available')
-  ],
-  [
-    'Ready',
-    'shutdown',
-    conditionText('True', 'KubeletReady', 'kubelet is posting ready status'),
-    conditionText('False', 'KubeletNotReady', 'node is shutting down')
   ]
+]
+
+const ownedConditionTypes: readonly string[] = [...pressureTable.map(([type]) => type), 'Ready']
+
+function readyText(problems: readonly ReportedProblem[]): ConditionText {
+  const messages = readinessProblems.flatMap(([problem, message]) => (problems.includes(problem) ? [message] : []))
+  if (messages.length === 0) return conditionText('True', 'KubeletReady', 'kubelet is posting ready status')
+  const joined = messages.join(', ')
+  return conditionText('False', 'KubeletNotReady', messages.length === 1 ? joined : `[${joined}]`)
+}
+
+const conditionTexts = (problems: readonly ReportedProblem[]): readonly (readonly [string, ConditionText])[] => [
+  ...pressureTable.map(([type, healthy, unhealthy]) => [type, problems.includes(type) ? unhealthy : healthy] as const),
+  ['Ready', readyText(problems)]
 ]
 
 /** Returns the event reason for each condition whose status differs from that in `old`. */
 export const conditionEvents = (
   old: readonly Condition[] | undefined,
-  problems: readonly NodeProblem[]
+  problems: readonly ReportedProblem[]
 ): readonly string[] =>
-  conditionTable.flatMap(([type, problem, healthy, unhealthy]) => {
-    const { status, event } = problems.includes(problem) ? unhealthy : healthy
+  conditionTexts(problems).flatMap(([type, { status, event }]) => {
     return findCondition(old, type)?.status === status ? [] : [event]
   })
 
-function nodeConditions(old: readonly Condition[], nowMs: number, problems: readonly NodeProblem[]): Condition[] {
+function nodeConditions(old: readonly Condition[], nowMs: number, problems: readonly ReportedProblem[]): Condition[] {
   const now = formatTime(nowMs)
-  return conditionTable.map(([type, problem, healthy, unhealthy]) => {
-    const { status, reason, message } = problems.includes(problem) ? unhealthy : healthy
+  return conditionTexts(problems).map(([type, { status, reason, message }]) => {
     const before = findCondition(old, type)
     const lastTransitionTime = before?.status === status ? (before.lastTransitionTime ?? now) : now
     return { type, status, lastHeartbeatTime: now, lastTransitionTime, reason, message }
@@ -224,9 +231,7 @@ function nodeConditions(old: readonly Condition[], nowMs: number, problems: read
 export function nodeStatusChanged(old: NodeStatus | undefined, next: NodeStatus): boolean {
   const fingerprint = (status: NodeStatus | undefined): string => {
     // Conditions that other components add to the node are ignored.
-    const kubeletConditions = (status?.conditions ?? []).filter(({ type }) =>
-      conditionTable.some(([ownedType]) => ownedType === type)
-    )
+    const kubeletConditions = (status?.conditions ?? []).filter(({ type }) => ownedConditionTypes.includes(type))
     const conditions = kubeletConditions.map(({ type, status: value, reason, message }) => [
       type,
       value,

@@ -4,7 +4,14 @@
 //
 // Like upstream's kubelet, the agent registers only once per start and does not recreate a Node that has been deleted.
 
-import { type Attribution, because, type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
+import {
+  type Attribution,
+  because,
+  type Cause,
+  type Flow,
+  type FlowHandle,
+  sleep
+} from '../../../runtime/actor/index.js'
 import {
   type ApiClient,
   type ClientContext,
@@ -29,10 +36,12 @@ import {
   nodeStatusChanged,
   type PluginStatus,
   podRanges,
+  type ReportedProblem,
   withPlugins,
   withRuntime
 } from './build-node-status-and-lease.js'
 import { HeartbeatHistory } from './heartbeat-history.js'
+import type { RuntimeHealth } from './runtime-health.js'
 import { attributeNodeStatus } from './status-reasons.js'
 
 /** The intervals of a node's periodic work, in cluster time. */
@@ -51,6 +60,7 @@ export interface NodeAgentOptions extends NodeIntervals {
   readonly facts: KubeletNodeConfig
   readonly pressure: NodePressure
   readonly runtime: Pick<ContainerRuntime, 'status'>
+  readonly runtimeHealth: RuntimeHealth
   /** Whether the machine has restarted, and not only its kubelet. */
   readonly isRebooted?: boolean
   /** Returns the fields that plugins contribute to the node's status. */
@@ -190,9 +200,12 @@ export class NodeAgent {
   }
 
   *#report(force = false): Flow<boolean> {
-    const { facts, statusReportMs, pressure } = this.#options
+    const { facts, statusReportMs, pressure, runtimeHealth } = this.#options
     const nowMs = this.#ctx.clusterMs
     const problems = pressure.problems(nowMs)
+    runtimeHealth.checkSilent()
+    const runtimeCauses = runtimeHealth.outageCauses()
+    const reported: readonly ReportedProblem[] = runtimeCauses.length > 0 ? [...problems, 'runtime'] : problems
     const found = yield* this.#client.get(resources.nodes, { name: facts.name })
     if (!found.ok) return false
     this.#uid = found.value.metadata.uid ?? ''
@@ -200,9 +213,9 @@ export class NodeAgent {
     if (isUnschedulable !== this.#isUnschedulable)
       this.#recordStatusEvents([isUnschedulable ? 'NodeNotSchedulable' : 'NodeSchedulable'])
     this.#isUnschedulable = isUnschedulable
-    this.#recordStatusEvents(conditionEvents(found.value.status?.conditions, problems))
+    this.#recordStatusEvents(conditionEvents(found.value.status?.conditions, reported))
     const config = { ...facts, ids: { ...facts.ids, boot: this.#bootId } }
-    const baseStatus = withRuntime(nodeStatus(config, found.value, nowMs, problems), this.#options.runtime.status)
+    const baseStatus = withRuntime(nodeStatus(config, found.value, nowMs, reported), this.#options.runtime.status)
     const status = withPlugins(baseStatus, this.#options.plugins?.())
     if (!force && nowMs - this.#reportedAtMs < statusReportMs && !nodeStatusChanged(found.value.status, status))
       return true
@@ -213,7 +226,8 @@ export class NodeAgent {
       type: 'strategic',
       subresource: 'status'
     })
-    const result = yield* because(this.#ctx, force ? started : this.#attributeStatus(found.value, problems), write)
+    const why = force ? started : this.#attributeStatus(found.value, problems, runtimeCauses)
+    const result = yield* because(this.#ctx, why, write)
     if (result.ok) this.#reportedAtMs = nowMs
     else
       this.#ctx.log('node status refused', {
@@ -224,9 +238,9 @@ export class NodeAgent {
     return result.ok
   }
 
-  #attributeStatus(node: Node, problems: readonly NodeProblem[]): Attribution {
+  #attributeStatus(node: Node, problems: readonly NodeProblem[], runtimeCauses: readonly Cause[]): Attribution {
     const { pressure, facts } = this.#options
-    return attributeNodeStatus(node, problems, problem => pressure.causesOf(problem, facts.name))
+    return attributeNodeStatus(node, problems, runtimeCauses, problem => pressure.causesOf(problem, facts.name))
   }
 
   *#maintainLease(): Flow<void> {

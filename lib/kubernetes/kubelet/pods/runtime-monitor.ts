@@ -1,11 +1,12 @@
-// Monitors the actors of the node's container runtimes. It notifies the pod workers when such an actor dies, and when a
-// relist shows that containers have changed.
+// Monitors the actors of the node's container runtimes. It notifies the pod workers when a relist shows that containers
+// have changed, and when such an actor is back after its death. Until then, a kubelet cannot know what became of them.
 //
 // Upstream's kubelet learns of an exit only at its next relist (pkg/kubelet/pleg), and the pod stays an endpoint until
 // then. Only the unexpected exit of a long-running, ready container waits like that here, so that tests stay fast.
 
 import { type Context, delay, type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { ContainerReport, ContainerRuntime } from '../container-runtime-interface.js'
+import type { RuntimeHealth } from '../node/runtime-health.js'
 import type { PodWorkers } from './workers.js'
 
 type PodName = Pick<ContainerReport['config']['pod'], 'namespace' | 'name'>
@@ -21,24 +22,32 @@ export class RuntimeMonitor {
   readonly #workers: PodWorkers
   /** The runtimes whose actor is running, by the actor's address. */
   readonly #monitored = new Map<string, ContainerRuntime>()
+  /** Why each runtime that has not responded since its death has died, by the actor's address. */
+  readonly #deathReasons = new Map<string, string>()
+  readonly #health: RuntimeHealth
 
-  constructor(ctx: Context<unknown>, workers: PodWorkers) {
+  constructor(ctx: Context<unknown>, workers: PodWorkers, health: RuntimeHealth) {
     this.#ctx = ctx
     this.#workers = workers
+    this.#health = health
   }
 
-  monitor(address: string, runtime: ContainerRuntime): void {
-    if (this.#monitored.has(address)) return
+  handleResponse(address: string, runtime: ContainerRuntime): void {
+    if (!this.#monitored.has(address)) this.#ctx.monitor(address)
     this.#monitored.set(address, runtime)
-    this.#ctx.monitor(address)
+    const reason = this.#deathReasons.get(address)
+    this.#deathReasons.delete(address)
+    if (reason !== undefined) this.#workers.handleRuntimeLost(runtime, reason)
+    this.#health.recordResponse(address, runtime)
   }
 
   handleDown(address: string, reason: string): void {
     const runtime = this.#monitored.get(address)
     if (runtime === undefined) return
     this.#monitored.delete(address)
+    this.#deathReasons.set(address, reason)
     this.#ctx.log('containers lost', { reason })
-    this.#workers.handleRuntimeLost(runtime, reason)
+    this.#health.recordDeath(address, runtime)
   }
 
   handleExit(report: ContainerReport): void {
@@ -78,7 +87,8 @@ export class RuntimeMonitor {
   *relist(): Flow<void> {
     for (const runtime of [...this.#monitored.values()]) {
       const listedAtMs = this.#ctx.clusterMs
-      if (yield* runtime.recover()) this.#workers.reconcile(runtime, listedAtMs)
+      const isListed = yield* runtime.recover()
+      if (isListed && this.#deathReasons.size === 0) this.#workers.reconcile(runtime, listedAtMs)
     }
   }
 }

@@ -118,10 +118,10 @@ export class PodWorker {
 
   /**
    * Returns the delays that the pod is waiting for. A pod that is gone from the API has none, because no client can
-   * observe its progress.
+   * observe its progress. Nor has a pod whose syncs are skipped.
    */
   delays(): Delay[] {
-    if (this.#isGone) return []
+    if (this.#isGone || this.#host.isSuspended()) return []
     return this.#sandbox.isAttaching && this.#ending === undefined
       ? [{ inMs: attachPollMs, skip: () => this.retry() }]
       : this.containers.delays()
@@ -224,7 +224,7 @@ export class PodWorker {
 
   sync(): void {
     this.#needsSync = true
-    if (this.#isSyncing || !this.#isAdmitted) return
+    if (this.#isSyncing || !this.#isAdmitted || this.#host.isSuspended()) return
     this.#isSyncing = true
     for (let pass = 0; this.#needsSync && pass < passesMax; pass++) {
       this.#needsSync = false

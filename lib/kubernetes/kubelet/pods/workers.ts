@@ -23,13 +23,22 @@ export class PodWorkers {
   readonly #admission: PodAdmission
   readonly #setTimer: (delayMs: number) => void
   #armedForMs = Number.POSITIVE_INFINITY
+  #isSuspended = false
 
   /** `setTimer` must schedule a call of `wake` after the given delay in cluster time, replacing any earlier timer. */
   constructor(
     ctx: ClientContext,
     host: Omit<
       PodHost,
-      'runtime' | 'load' | 'startedMs' | 'leftoverVolumes' | 'probeCounts' | 'resize' | 'wakeAt' | 'released'
+      | 'runtime'
+      | 'load'
+      | 'startedMs'
+      | 'leftoverVolumes'
+      | 'probeCounts'
+      | 'resize'
+      | 'isSuspended'
+      | 'wakeAt'
+      | 'released'
     >,
     pressure: NodePressure,
     setTimer: (delayMs: number) => void
@@ -46,6 +55,7 @@ export class PodWorkers {
       leftoverVolumes: new LocalVolumeCleaner(),
       probeCounts: this.probeMetrics,
       resize: pod => this.#admission.resize(pod),
+      isSuspended: () => this.#isSuspended,
       wakeAt: (uid, atMs) => this.#wakeAt(uid, atMs),
       released: uid => {
         this.#workers.delete(uid)
@@ -162,6 +172,12 @@ export class PodWorkers {
   setFaults(faults: readonly PodFault[] | undefined): void {
     this.#host.faults.set(faults)
     for (const worker of [...this.#workers.values()]) worker.sync()
+  }
+
+  /** As in upstream, no pod is synced while a container runtime does not respond, so pods keep their last status. */
+  setSuspended(isSuspended: boolean): void {
+    this.#isSuspended = isSuspended
+    if (!isSuspended) for (const worker of [...this.#workers.values()]) worker.sync()
   }
 
   /** Called when a runtime has died, together with all its containers. */
