@@ -61,6 +61,18 @@ t.test('throttled and timed-out requests are terminations, and each request repo
   ])
 })
 
+t.test('the duration of a request includes the time that it waited for a seat', async t => {
+  const metrics = new Metrics()
+  const ctx = { nowMs: 3_000 }
+  const filter = metricsFilter({ ctx, metrics })
+  const answer = { resourceRequest: createTarget(), reply: { status: 200 } }
+  const exchange = { incoming, responseMode: 'answer', receivedMs: 1_000, answer }
+  filter.before(exchange)
+  ctx.nowMs += 500
+  filter.after(exchange)
+  t.match(linesOf(metrics, 'apiserver_request_duration_seconds_sum'), [/ 2\.5$/])
+})
+
 t.test('a failing webhook and an aggregated API that loses its Service are reported', async t => {
   const fetch = (_ctx, _state, { path }) => ({
     status: path.startsWith('/hook') ? 500 : 200,

@@ -86,6 +86,7 @@ export class FilterChain {
   *serve(exchange: Exchange): Flow<RequestResult | undefined> {
     const { origin } = exchange
     const { before, after, end } = this.#hooks.get(origin.by) as Hooks
+    exchange.receivedMs = this.#deps.ctx.nowMs
     try {
       for (let index = 0; index < before.length; index++) {
         const pending = before[index]?.(exchange)

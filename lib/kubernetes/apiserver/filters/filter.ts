@@ -64,6 +64,8 @@ export class Exchange {
   /** This is undefined if the request is not for a stored resource. */
   call: RoutedCall | undefined
   remote: RemoteApiService | undefined
+  /** The time at which the request entered the filter chain. */
+  receivedMs = 0
   /** The time at which the request started to count as in flight, or undefined if it is not in flight. */
   inflightSinceMs: number | undefined
   answer: RequestResult | undefined

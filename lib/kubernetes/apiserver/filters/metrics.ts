@@ -1,12 +1,12 @@
 // The filter that counts requests and measures their duration for /metrics. It covers both ordinary requests and
-// long-running ones, such as watches and logs.
+// long-running ones, such as watches and logs. As upstream, a duration starts when the request arrives, so it includes
+// the time in flow control's queue.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { StatusError } from '../../object/index.js'
 import type { ServerContext } from '../context/actor-protocol.js'
 import { TooManyRequests } from '../flowcontrol/too-many-requests.js'
 import type { Metrics } from '../monitoring/metrics.js'
-import type { IncomingRequest } from '../request/incoming-request.js'
 import type { ResourceCall } from '../request/resource-request-and-response.js'
 import type { Exchange, Filter } from './filter.js'
 
@@ -27,9 +27,9 @@ export function metrics({ ctx, metrics }: MetricsDependencies): Filter {
       metrics.trackInflight(exchange.incoming, 1, ctx.nowMs)
     },
     after(exchange) {
-      const { incoming, answer: response, inflightSinceMs = 0 } = exchange
+      const { incoming, answer: response, receivedMs } = exchange
       if (response?.resourceRequest !== undefined)
-        metrics.recordRequest(incoming, response.resourceRequest, response.reply.status, ctx.nowMs - inflightSinceMs)
+        metrics.recordRequest(incoming, response.resourceRequest, response.reply.status, ctx.nowMs - receivedMs)
       endInflight(exchange) // The time that the client takes to read the response is not counted.
     },
     end(exchange) {
@@ -54,11 +54,10 @@ const isTermination = (error: unknown): boolean =>
 
 export function* measureLongRunning(
   { ctx, metrics }: MetricsDependencies,
-  incoming: IncomingRequest,
+  { incoming, receivedMs }: Exchange,
   { target }: ResourceCall,
   handler: Flow<void>
 ): Flow<void> {
-  const startMs = ctx.nowMs
   let code = 200
   metrics.trackLongRunning(incoming, target, 1)
   if (incoming.isInternal) incoming.auditRecord?.recordResponseStart(code)
@@ -71,6 +70,6 @@ export function* measureLongRunning(
     metrics.trackLongRunning(incoming, target, -1)
     // If the handler throws, the caller that catches the error audits the response.
     if (code === 200) incoming.auditRecord?.complete()
-    metrics.recordRequest(incoming, target, code, ctx.nowMs - startMs)
+    metrics.recordRequest(incoming, target, code, ctx.nowMs - receivedMs)
   }
 }

@@ -50,15 +50,12 @@ export function* stream(deps: StreamDependencies, exchange: Exchange): Flow<unde
   const { handler } = call
   const streamFlow =
     handler !== undefined && 'stream' in handler ? handler.stream(registry, call, channel) : watch(deps, call, channel)
-  yield* measureLongRunning(deps, incoming, call, streamFlow)
+  yield* measureLongRunning(deps, exchange, call, streamFlow)
   if (origin.by === 'http') origin.stream.end()
 }
 
-function* serveRelay(
-  deps: StreamDependencies,
-  { incoming, call, remote, responseHeaders }: Exchange,
-  request: HttpRequest
-): Flow<void> {
+function* serveRelay(deps: StreamDependencies, exchange: Exchange, request: HttpRequest): Flow<void> {
+  const { incoming, call, remote, responseHeaders } = exchange
   const findRoute = call && routeResolverOf(call, incoming)
   if (call !== undefined && findRoute !== undefined) {
     const route = yield* findRoute(deps.registry, call, incoming)
@@ -68,7 +65,7 @@ function* serveRelay(
       'answer' in route
         ? sendStubbedOutput(deps.registry, request.id, route)
         : relay(deps.registry, incoming, request.id, route)
-    yield* measureLongRunning(deps, incoming, call, streamFlow)
+    yield* measureLongRunning(deps, exchange, call, streamFlow)
   } else if (remote !== undefined) {
     const { reply, isSent } = yield* relayRemote(deps.aggregation, remote, incoming, request.id, responseHeaders)
     incoming.auditRecord?.recordResponse(reply)
