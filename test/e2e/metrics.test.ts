@@ -73,6 +73,8 @@ t.test('the scheduler and the controller manager let the API server decide who r
       get(job, 'control-0', { isAnonymous: true, headers: { authorization: `Bearer ${bearer}` } })
     t.match(await get(job, 'control-0', { isAnonymous: true }), /^403/)
     t.equal(await get(job, 'control-0', { isAnonymous: true, path: '/healthz' }), '200\nok')
+    for (const path of ['/livez', '/readyz'])
+      t.match(await get(job, 'control-0', { isAnonymous: true, path }), job === 'kube-scheduler' ? /^200/ : /^404/)
     t.match(await getAs('wrong'), /^401/)
     await t.resolves(
       until('the token is accepted', async () =>

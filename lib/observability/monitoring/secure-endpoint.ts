@@ -24,7 +24,7 @@ export interface ComponentMetrics {
 interface ElectedComponent {
   readonly election: Pick<LeaderElector, 'leading' | 'leaseName' | 'overdueMs'>
   readonly gates: GateConfig | undefined
-  /** The checks of `/readyz`, in addition to that of the election. */
+  /** The checks of `/readyz`, in addition to that of the election. Without them, only `/healthz` is served. */
   readonly readiness?: Readonly<Record<string, HealthCheck>>
   measure(): Flow<ComponentMetrics> | ComponentMetrics
 }
@@ -37,7 +37,7 @@ export function startSecureEndpoint(
   { apiservers, metrics }: SecureEndpointArgs,
   component: ElectedComponent
 ): Endpoint {
-  const { election } = component
+  const { election, readiness } = component
   const auth = new DelegatedAuth(ctx, new ApiClient(ctx, { apiservers }))
   const leaderElection: HealthCheck = () =>
     election.overdueMs > overdueMsMax
@@ -45,8 +45,7 @@ export function startSecureEndpoint(
       : undefined
   const checks: HealthChecks = {
     healthz: { leaderElection },
-    livez: { ping: () => undefined },
-    readyz: { leaderElection, ...component.readiness }
+    ...(readiness && { livez: { ping: () => undefined }, readyz: { leaderElection, ...readiness } })
   }
   ctx.run(listenForScrapes(ctx, metrics.firstPort, { tls: metrics.tls }))
   return new Endpoint(ctx, function* (request: HttpRequest): Flow<EndpointResponse> {
