@@ -337,6 +337,16 @@ t.test('the HTTP port serves HTTP/1.1 and HTTP/2 over TLS', async t => {
     t.equal(state.requests.at(-1)?.headers.host, `127.0.0.1:${port}`)
   })
 
+  await t.test('a client certificate expires on an open connection', async t => {
+    const { now } = Date
+    t.teardown(() => {
+      Date.now = now
+    })
+    Date.now = () => nowMs + 400 * 86_400_000
+    await h2(session, 'GET', '/')
+    t.hasStrict(state.requests.at(-1), { client: null, refusedCertificate: true })
+  })
+
   await t.test('the server selects its certificate by SNI name, and can replace the default one', async t => {
     const presentedCertificate = (servername: string) =>
       new Promise<string>((resolve, reject) => {

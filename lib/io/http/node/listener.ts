@@ -67,6 +67,8 @@ interface Peer {
   readonly client: Client
   readonly proxy: string | undefined
   readonly refusedCertificate: boolean
+  /** When the certificate of `client` or `proxy` expires. */
+  readonly expiresMs: number | undefined
   readonly podUris: HttpRequest['podUris']
   readonly remoteAddress: string
   readonly remotePort: number
@@ -269,7 +271,9 @@ export class HttpListener {
     const { tls } = this.#options
     const requestsCertificate = tls?.clientCaPem !== undefined
     const peer: Peer = {
-      ...(requestsCertificate ? identifyPeer(socket as TLSSocket, tls) : { client: null, proxy: undefined }),
+      ...(requestsCertificate
+        ? identifyPeer(socket as TLSSocket, tls)
+        : { client: null, proxy: undefined, expiresMs: undefined }),
       podUris: tls?.podCaPem === undefined ? undefined : urisOf(verifyPeerChain(socket as TLSSocket, tls.podCaPem)),
       refusedCertificate: requestsCertificate && isCertificateRejected(socket as TLSSocket),
       remoteAddress: this.#events.nameOf(this.#events.addresses?.remoteAddressOf(socket) ?? socket.remoteAddress ?? ''),
@@ -290,7 +294,19 @@ export class HttpListener {
   }
 }
 
-function requestOf(exchange: Exchange, body: Uint8Array, bodyError: 'too large' | undefined, peer: Peer): HttpRequest {
+/** Kubernetes' components verify a certificate for each request, so it also expires on an open connection. */
+function withoutExpiredCertificate(peer: Peer): Peer {
+  if (peer.expiresMs === undefined || Date.now() <= peer.expiresMs) return peer
+  return { ...peer, client: null, proxy: undefined, refusedCertificate: true }
+}
+
+function requestOf(
+  exchange: Exchange,
+  body: Uint8Array,
+  bodyError: 'too large' | undefined,
+  connected: Peer
+): HttpRequest {
+  const peer = withoutExpiredCertificate(connected)
   const { method, path, headers, repeated } = exchange.metadata
   const { client, remoteAddress, remotePort, localAddress, localPort } = peer
   const request = {
@@ -356,12 +372,13 @@ const isCertificateRejected = (socket: TLSSocket): boolean =>
 function identifyPeer(
   socket: TLSSocket,
   { clientCaPem, proxyCaPem }: NonNullable<HttpListenOptions['tls']>
-): Pick<Peer, 'client' | 'proxy'> {
+): Pick<Peer, 'client' | 'proxy' | 'expiresMs'> {
   const client = clientOf(socket)
-  if (client === null || proxyCaPem === undefined) return { client, proxy: undefined }
+  const expiresMs = client?.expiresMs
+  if (client === null || proxyCaPem === undefined) return { client, proxy: undefined, expiresMs }
   const certificate = socket.getPeerX509Certificate()
   const proxy = isIssuedBy(certificate, proxyCaPem) ? client.commonName : undefined
-  return { client: isIssuedBy(certificate, clientCaPem) ? client : null, proxy }
+  return { client: isIssuedBy(certificate, clientCaPem) ? client : null, proxy, expiresMs }
 }
 
 /** Returns the subject of the client certificate, if a trusted CA signed it and it has a common name. */
