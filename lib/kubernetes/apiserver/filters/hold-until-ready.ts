@@ -1,6 +1,7 @@
 // The filter that holds a request until the server has loaded what it needs to respond.
 //
 // Until its cache is loaded, a starting server does not know the cluster's kinds, roles and admission rules.
+// Upstream's does not serve at all before it has reached etcd, so even a request for `/version` waits.
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
@@ -27,14 +28,18 @@ export interface StartupState {
 const rolesPath = '/apis/rbac.authorization.k8s.io/'
 const pollIntervalMs = 10
 const pollsMax = 300
+/** Upstream's API server exits if it has not reached etcd after this time. */
+const storeWaitMsMax = 20_000
+const healthPaths = /^\/(healthz|livez|readyz)(\/|\?|$)/
 
-/**
- * Health checks need no cache. Nor does an administrator who uses kabuki's own kinds, for example to heal the store.
- */
-function needsCache({ method, url }: IncomingRequest, origin: Exchange['origin']): boolean {
-  const { path, resource } = parseTarget(method, url)
+/** An administrator can use kabuki's own kinds without the store, for example to heal it. */
+function isRepair({ url }: IncomingRequest, origin: Exchange['origin']): boolean {
   const isAdministrator = origin.by === 'http' && origin.request.client?.organizations.includes(mastersGroup) === true
-  if (isAdministrator && path.startsWith(`/apis/${kabukiGroup}/`)) return false
+  return isAdministrator && url.startsWith(`/apis/${kabukiGroup}/`)
+}
+
+function needsCache({ method, url }: IncomingRequest): boolean {
+  const { path, resource } = parseTarget(method, url)
   return resource !== undefined || /^\/(api\/|apis|openapi)/.test(path)
 }
 
@@ -53,6 +58,16 @@ export function readiness({ ctx, gates, reflector, loaded }: ReadinessDependenci
         ? errors.serviceUnavailable(reached.error.detail)
         : errors.serverStarting()
   }
+  /** A health check is served after the wait, because its response says what is wrong. */
+  function* awaitStore({ url }: IncomingRequest): Flow<void> {
+    const deadlineMs = ctx.nowMs + storeWaitMsMax
+    while (ctx.nowMs < deadlineMs) {
+      const reached = yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
+      if (reached.ok || reached.error.code === 'restored') return
+      yield* sleep('monotonic', pollIntervalMs)
+    }
+    if (!healthPaths.test(url)) throw errors.serverStarting()
+  }
   /** In-process components need not wait for this, because their default roles apply immediately and they use JSON. */
   function* awaitRolesAndCodec({ path, headers }: HttpRequest): Flow<void> {
     // Only requests for RBAC resources wait until the default roles of a new cluster are written.
@@ -62,7 +77,9 @@ export function readiness({ ctx, gates, reflector, loaded }: ReadinessDependenci
   }
   function* wait({ origin, incoming }: Exchange): Flow<void> {
     if (origin.by === 'http') yield* awaitRolesAndCodec(origin.request)
-    if (!reflector.ready && needsCache(incoming, origin)) yield* awaitCache()
+    if (reflector.ready || isRepair(incoming, origin)) return
+    if (needsCache(incoming)) yield* awaitCache()
+    else if (origin.by === 'http' && !loaded.isBootstrapped) yield* awaitStore(incoming)
   }
   const canServeHttp = ({ headers }: IncomingRequest): boolean =>
     loaded.hasRoles && (loaded.protobuf !== undefined || !mentionsProtobuf(headers))
