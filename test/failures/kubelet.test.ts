@@ -2,7 +2,7 @@
 
 import '../slow.js'
 import t from 'tap'
-import { Cluster, inDefault } from './simulated-cluster.js'
+import { addDeadWebhook, Cluster, inDefault, removeDeadWebhook } from './simulated-cluster.js'
 
 const small = { nodes: 2, stores: 1 }
 const nodePath = '/api/v1/nodes/worker-1'
@@ -90,4 +90,20 @@ t.test('a kubelet creates its deleted Lease again, but not while its Node is del
   )
   cluster.wait(30)
   t.strictSame(changes, [])
+})
+
+t.test('a kubelet repeats a failed renewal of its Lease before the next one is due', async t => {
+  const cluster = new Cluster(small)
+  const renewTime = () =>
+    cluster.get('/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/worker-1').spec.renewTime
+  cluster.wait(1)
+  const first = renewTime()
+  cluster.until('the Lease is renewed', () => renewTime() !== first)
+  const last = renewTime()
+  addDeadWebhook(cluster, ['leases'])
+  cluster.wait(11)
+  t.equal(renewTime(), last)
+  removeDeadWebhook(cluster)
+  cluster.wait(5)
+  t.not(renewTime(), last)
 })

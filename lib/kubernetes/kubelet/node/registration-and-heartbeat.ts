@@ -86,6 +86,8 @@ export const resolveNodeIntervals = (overrides: Partial<NodeIntervals>, isSimula
 
 const retryMs = 200 // The time between attempts to register.
 const leaseTimeoutMs = 10_000
+/** Upstream's lease controller backs off like this while it cannot reach its Lease. */
+const leaseRetryMs = { min: 200, max: 7_000 }
 /** The shortest sleep, as a fraction of the period. It prevents a node that just woke from waking again immediately. */
 const delayFractionMin = 0.02
 const started: Attribution = { reason: 'it had started', causes: [] }
@@ -245,14 +247,14 @@ export class NodeAgent {
 
   *#maintainLease(): Flow<void> {
     for (;;) {
-      if (yield* this.#renew()) {
-        const nowMs = this.#ctx.clusterMs
-        // After a missed renewal, the control plane may have marked the node as unreachable in its conditions, so the
-        // status is checked again.
-        const late = nowMs - this.#renewedAtMs > 1.5 * this.#options.leaseRenewMs
-        if (late && this.#renewedAtMs > 0) this.#ctx.run(this.#check())
-        this.#renewedAtMs = nowMs
-      }
+      for (let delayMs = leaseRetryMs.min; !(yield* this.#renew()); delayMs = Math.min(2 * delayMs, leaseRetryMs.max))
+        yield* sleep('cluster', Math.min(delayMs, this.#options.leaseRenewMs))
+      const nowMs = this.#ctx.clusterMs
+      // After a missed renewal, the control plane may have marked the node as unreachable in its conditions, so the
+      // status is checked again.
+      const late = nowMs - this.#renewedAtMs > 1.5 * this.#options.leaseRenewMs
+      if (late && this.#renewedAtMs > 0) this.#ctx.run(this.#check())
+      this.#renewedAtMs = nowMs
       // The jitter matches upstream. It keeps nodes that started together from renewing together.
       yield* sleep('cluster', this.#nextDelayMs(this.#options.leaseRenewMs, 0.04))
     }
