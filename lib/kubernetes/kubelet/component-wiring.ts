@@ -16,6 +16,7 @@ import type { ContainerReport, ContainerRuntime } from './container-runtime-inte
 import { defaultBackOff, reducedBackOff } from './crash-back-off.js'
 import { Evictor } from './eviction/evictor.js'
 import { NodePressure } from './eviction/node-pressure.js'
+import { ObjectWatches } from './inputs/configmap-secret-watches.js'
 import { PodObjectCache } from './inputs/pod-object-cache.js'
 import { ServiceCache } from './inputs/service-cache.js'
 import { resolveNodeConfig } from './node/node-config.js'
@@ -37,7 +38,6 @@ import { ContainerRequests } from './server/logs-exec-kill-handlers.js'
 import { isMirror } from './static-pods/mirror-pod.js'
 import { StaticPods } from './static-pods/static-pods.js'
 import { SyncLoop } from './sync-loop.js'
-import { ObjectWatches } from './volumes/configmap-secret-watches.js'
 
 /** The kinds of I/O port that the kubelet's components use. */
 export const kubeletPortKinds = [

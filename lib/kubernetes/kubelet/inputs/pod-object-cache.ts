@@ -15,7 +15,7 @@ import {
   type ObjectWatches,
   type ProjectedKind,
   type ProjectedObject
-} from '../volumes/configmap-secret-watches.js'
+} from './configmap-secret-watches.js'
 
 /** Upstream looks once a minute for watches that were never read, or not in the last five minutes. */
 const unreadMsMax = 60_000
