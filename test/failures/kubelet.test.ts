@@ -107,3 +107,11 @@ t.test('a kubelet repeats a failed renewal of its Lease before the next one is d
   cluster.wait(5)
   t.not(renewTime(), last)
 })
+
+t.test('a kubelet tries five times to write the status of its node before it waits for the next check', async t => {
+  const cluster = new Cluster(small)
+  cluster.request('PATCH', `${nodePath}/status`, { status: { nodeInfo: { osImage: 'other' } } })
+  cluster.inject('api', 'worker-1/kubelet', { verb: 'patch', resource: 'nodes/status', fail: 403, times: 4 })
+  cluster.wait(61)
+  t.equal(cluster.get(nodePath).status.nodeInfo.osImage, 'kabuki')
+})

@@ -88,6 +88,8 @@ const retryMs = 200 // The time between attempts to register.
 const leaseTimeoutMs = 10_000
 /** Upstream's lease controller backs off like this while it cannot reach its Lease. */
 const leaseRetryMs = { min: 200, max: 7_000 }
+/** Upstream's `nodeStatusUpdateRetry`. */
+const statusAttemptsMax = 5
 /** The shortest sleep, as a fraction of the period. It prevents a node that just woke from waking again immediately. */
 const delayFractionMin = 0.02
 const started: Attribution = { reason: 'it had started', causes: [] }
@@ -140,7 +142,7 @@ export class NodeAgent {
     this.#flows.push(this.#ctx.run(this.#maintainLease()))
     for (;;) {
       yield* sleep('cluster', this.#nextDelayMs(this.#options.statusCheckMs, 0))
-      yield* this.#report()
+      yield* this.#check()
     }
   }
 
@@ -268,7 +270,7 @@ export class NodeAgent {
   }
 
   *#check(): Flow<void> {
-    yield* this.#report()
+    for (let attempt = 1; attempt <= statusAttemptsMax; attempt++) if (yield* this.#report()) return
   }
 
   *#renew(): Flow<boolean> {
