@@ -129,6 +129,8 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
         return this.#handleCredit(envelope)
       case 'cancel':
         return this.#handleCancel(envelope)
+      case 'ping':
+        return this.#handlePing(envelope)
       case 'down':
         return this.#runTurn(undefined, () =>
           this.actor.down?.(this.#ctx, this.#state, envelope.from, envelope.body as string)
@@ -303,6 +305,17 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
     })
   }
 
+  #handlePing(ping: Envelope): void {
+    if (typeof ping.body === 'boolean') {
+      if (ping.life === this.incarnation) this.#outgoingRequests.handlePingReply(ping.id, ping.body)
+      return
+    }
+    const pending = this.#incomingRequests.get(ping)
+    // A stream has been answered once it is accepted.
+    const isWorking = pending !== undefined && pending.sink === undefined
+    this.effects.push(this.#replyEnvelope('ping', ping, isWorking))
+  }
+
   #sendReply(request: Envelope, result: unknown): void {
     if (request.id === 0) return
     if (result instanceof Rejection) {
@@ -321,7 +334,7 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
       )
   }
 
-  #replyEnvelope(kind: 'answer' | 'failure', request: RequestKey, body: unknown): Envelope {
+  #replyEnvelope(kind: 'answer' | 'failure' | 'ping', request: RequestKey, body: unknown): Envelope {
     const { from: to, life: incarnation, id, stamp = 0 } = request
     return { kind, from: this.address, to, life: incarnation, id, type: '', body, count: 0, stamp }
   }
@@ -392,6 +405,8 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
       case 'ask':
       case 'open':
         return this.#outgoingRequests.handleTimeout(wait)
+      case 'ping':
+        return this.#outgoingRequests.handlePingDue(wait.id)
       case 'next':
         return this.#incomingStreams.handleReadTimeout(wait)
       case 'serve':

@@ -314,6 +314,16 @@ export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
  */
 export type Flow<R> = Generator<FlowStep, R, any>
 
+/**
+ * Makes a request check on its callee while it waits, as HTTP/2 pings a connection. The request can then have a long
+ * timeout, and still fail soon if a message was lost or the callee is paused or cut off.
+ */
+export interface KeepAlive {
+  readonly pingIntervalMs: number
+  /** The request fails once the callee has not answered a ping for this long. It must exceed the interval. */
+  readonly silenceMsMax: number
+}
+
 export type FlowStep =
   | {
       readonly step: 'ask'
@@ -321,6 +331,7 @@ export type FlowStep =
       readonly type: string
       readonly body: unknown
       readonly timeoutMs: number
+      readonly keepAlive?: KeepAlive
     }
   | {
       readonly step: 'open'
@@ -329,6 +340,7 @@ export type FlowStep =
       readonly body: unknown
       readonly timeoutMs: number
       readonly window: number
+      readonly keepAlive?: KeepAlive
     }
   | { readonly step: 'sleep'; readonly clock: Clock; readonly delayMs: number; readonly kind?: 'delay' | 'backOff' }
   | { readonly step: 'next'; readonly stream: number; readonly timeoutMs: number }

@@ -61,6 +61,9 @@ export class EnvelopeRouter {
       case 'credit':
         this.route(failureFor(envelope, { code: 'down', definite: false, detail }))
         break
+      case 'ping':
+        if (envelope.body === undefined) this.route(failureFor(envelope, { code: 'down', definite: false, detail }))
+        break
       case 'monitor':
         this.route(downNotice(envelope.to, envelope.from, code === 'unreachable' ? 'not running' : code))
         break

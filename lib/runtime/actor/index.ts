@@ -17,6 +17,7 @@ export {
   type FlowStep,
   type HandlerContext,
   type HandlerReturn,
+  type KeepAlive,
   type MessageBody,
   type Outcome,
   type PortKind,
@@ -87,10 +88,12 @@ export {
 } from './network-faults-between-addresses.js'
 export {
   ask,
+  askWithKeepAlive,
   delay,
   failIndefinitely,
   isFlow,
   open,
+  openWithKeepAlive,
   propagateFailure,
   reject,
   sleep,

@@ -26,7 +26,7 @@ export interface FlowRun {
   attribution: Attribution
 }
 
-export type WaitKind = 'timer' | 'sleep' | 'delay' | 'backOff' | 'ask' | 'open' | 'next' | 'credit' | 'serve'
+export type WaitKind = 'timer' | 'sleep' | 'delay' | 'backOff' | 'ask' | 'open' | 'ping' | 'next' | 'credit' | 'serve'
 
 export interface Wait extends HeapMember {
   readonly kind: WaitKind
@@ -35,7 +35,7 @@ export interface Wait extends HeapMember {
   atMs: number // The deadline, on the host's clock.
   readonly delayMs: number // The duration that the actor requested.
   readonly clock: Clock
-  readonly id: number // The request or stream ID for `ask`, `open` and `next`, and otherwise 0.
+  readonly id: number // The request or stream ID for `ask`, `open`, `ping` and `next`, and otherwise 0.
   readonly to: string // The callee's address, for `ask`, `open` and `next`.
   readonly name: string // The timer's name, for `timer`.
   readonly window: number // For `open`, the number of items by which the producer may be ahead.

@@ -248,6 +248,9 @@ export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
         return this.#fail(envelope, { code: 'unreachable', definite: true, detail })
       case 'credit':
         return this.#fail(envelope, { code: 'down', definite: false, detail })
+      case 'ping':
+        if (envelope.body === undefined) this.#fail(envelope, { code: 'down', definite: false, detail })
+        return
       case 'monitor':
         return void this.send(downNotice(envelope.to, envelope.from, 'not running'))
       default:

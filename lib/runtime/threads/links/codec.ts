@@ -31,7 +31,8 @@ const kinds: readonly EnvelopeKind[] = [
   'stop',
   'monitor',
   'demonitor',
-  'down'
+  'down',
+  'ping'
 ]
 const codes = new Map(kinds.map((kind, code) => [kind, code]))
 const fieldsPerEnvelope = 9
