@@ -1,16 +1,21 @@
 // The Kubernetes API client for actors. Each verb is a flow that sends messages to one of several API servers.
 //
-// The client uses one API server until that fails, and then moves to the next. Reads are retried until their deadline.
+// The client uses one API server until that fails, and then moves to the next. A read that got no response is retried.
 // As in client-go, a write is resent only if it definitely had no effect, so the caller must handle a failure with an
 // unknown outcome. Also as in client-go, Retry-After is honoured on 429 and 5xx responses.
+//
+// A call has no timeout unless its caller sets one. It waits for as long as the server works on it, and pings the
+// server meanwhile to notice a silent connection or a lost message.
 
 import {
   ask,
+  askWithKeepAlive,
   type Context,
   type Failure,
   type Flow,
+  type KeepAlive,
   type Outcome,
-  open,
+  openWithKeepAlive,
   type Source,
   unattributed
 } from '../../runtime/actor/index.js'
@@ -56,7 +61,7 @@ export interface SharedInformerOptions {
 export interface ApiClientOptions extends SharedInformerOptions {
   readonly apiservers: readonly ApiRef[] // The list must not be empty. The first server is tried first.
   readonly fieldManager?: string // The manager that owns the written fields. The server has a default.
-  readonly timeoutMs?: number // Covers the whole call, including retries.
+  readonly timeoutMs?: number // Covers the whole call, including retries. By default, there is none.
   readonly attemptTimeoutMs?: number
   /**
    * Stays with an API server that has stopped responding until `connectionTimeoutMs` has passed, as client-go keeps its
@@ -133,11 +138,17 @@ const patchTypes = {
 const serializeBody = (body: unknown, contentType: string | undefined): string =>
   contentType === patchTypes.apply ? escapeForYaml(JSON.stringify(body)) : JSON.stringify(body)
 
-const callTimeoutMs = 30_000
-const attemptTimeoutMs = 10_000
+/** The server ends a request after 60 s at the latest. This is longer, so that the caller gets the server's error. */
+const attemptTimeoutMs = 65_000
+/** For how long a call looks for an API server that responds. */
+const reconnectMsMax = 30_000
 const livezTimeoutMs = 5_000
 // client-go pings a connection after 30 s of silence, and waits 15 s for the response.
 const connectionTimeoutMs = 45_000
+/** A client that can use another API server leaves a silent one sooner, as a load balancer's health check would. */
+const failoverTimeoutMs = 10_000
+/** TCP would retransmit a lost request. Here a ping must find the loss, so pings are more frequent than client-go's. */
+const pingIntervalMs = 5_000
 const retryAfterAttemptsMax = 10 // How many times a Retry-After is obeyed, as in client-go.
 // The delays are short because a rejected attempt is very cheap, and a restarted API server is back within tenths of a
 // second.
@@ -149,6 +160,7 @@ const decoder = new TextDecoder()
 export class ApiClient {
   readonly #ctx: ClientContext
   readonly #options: ApiClientOptions
+  readonly #keepAlive: KeepAlive
   readonly #lastContactMs = new Map<ApiRef, number>()
   /** The servers that have sent nothing since a liveness probe that is in flight, or has failed. */
   readonly #probes = new Map<ApiRef, 'pending' | 'failed'>()
@@ -157,6 +169,8 @@ export class ApiClient {
   constructor(ctx: ClientContext, options: ApiClientOptions) {
     this.#ctx = ctx
     this.#options = options
+    const failsOver = options.apiservers.length > 1 && options.keepsConnection !== true
+    this.#keepAlive = { pingIntervalMs, silenceMsMax: failsOver ? failoverTimeoutMs : connectionTimeoutMs }
   }
 
   /** The API server that the next request goes to. */
@@ -339,11 +353,7 @@ export class ApiClient {
       ...(why === unattributed ? {} : { why }),
       ...(body === undefined ? {} : { body: encoder.encode(serializeBody(body, contentType)) })
     }
-    const result = yield* this.#sendWithRetries(
-      request,
-      options.timeoutMs ?? this.#options.timeoutMs ?? callTimeoutMs,
-      options
-    )
+    const result = yield* this.#sendWithRetries(request, options.timeoutMs ?? this.#options.timeoutMs, options)
     return result as ApiResult<V>
   }
 
@@ -374,7 +384,13 @@ export class ApiClient {
   ): Flow<ApiResult<{ source: Source<Uint8Array>; apiserver: ApiRef }>> {
     const apiserver = this.apiserver
     const request: ApiRequest = { method: 'GET', path, ...form }
-    const opened: Outcome<Source<Uint8Array>> = yield* open(apiserver, timeoutMs, 'watch', request)
+    const opened: Outcome<Source<Uint8Array>> = yield* openWithKeepAlive(
+      apiserver,
+      timeoutMs,
+      this.#keepAlive,
+      'watch',
+      request
+    )
     if (opened.ok) {
       this.recordContact(apiserver)
       return ok({ source: opened.value, apiserver })
@@ -411,16 +427,27 @@ export class ApiClient {
       })
   }
 
-  *#sendWithRetries(request: ApiRequest, timeoutMs: number, options: RequestOptions): Flow<ApiResult<unknown>> {
+  *#sendWithRetries(
+    request: ApiRequest,
+    timeoutMs: number | undefined,
+    options: RequestOptions
+  ): Flow<ApiResult<unknown>> {
     const startedMs = this.#ctx.nowMs
-    const deadlineMs = startedMs + timeoutMs
+    const deadlineMs = startedMs + (timeoutMs ?? Number.POSITIVE_INFINITY)
+    const reconnectDeadlineMs = startedMs + (timeoutMs ?? reconnectMsMax)
     const failedServers: ApiRef[] = []
     const backOff = new BackOff(retryLimits, this.#ctx.random)
     for (let attempts = 1; ; attempts++) {
       const remainingMs = Math.max(1, deadlineMs - this.#ctx.nowMs)
       const apiserver = this.apiserver
       const attemptMs = Math.min(remainingMs, this.#options.attemptTimeoutMs ?? attemptTimeoutMs)
-      const outcome: Outcome<ApiResponse> = yield* ask(apiserver, attemptMs, 'request', request)
+      const outcome: Outcome<ApiResponse> = yield* askWithKeepAlive(
+        apiserver,
+        attemptMs,
+        this.#keepAlive,
+        'request',
+        request
+      )
       const result = outcome.ok ? decodeResponse(outcome.value, options) : failed(failureToApiError(outcome.error))
       if (outcome.ok) this.recordContact(apiserver)
       else if (this.#hasLostConnection(apiserver, outcome.error)) this.reportFailure(apiserver)
@@ -430,7 +457,8 @@ export class ApiClient {
       if (!failedServers.includes(apiserver)) failedServers.push(apiserver)
       const failsNow = !outcome.ok && options.failsFast === true && attempts >= this.#options.apiservers.length
       const delayMs = failsNow ? undefined : this.#retryDelayMs(request, outcome, error, attempts, backOff)
-      if (delayMs === undefined || this.#ctx.nowMs + delayMs >= deadlineMs) {
+      const retryDeadlineMs = outcome.ok ? deadlineMs : reconnectDeadlineMs
+      if (delayMs === undefined || this.#ctx.nowMs + delayMs >= retryDeadlineMs) {
         if (!this.#ctx.keepsHistory) return result
         const causes = causesOfFailure(error, {
           path: request.path,

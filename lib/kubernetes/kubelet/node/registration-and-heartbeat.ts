@@ -90,6 +90,8 @@ const leaseTimeoutMs = 10_000
 const leaseRetryMs = { min: 200, max: 7_000 }
 /** Upstream's `nodeStatusUpdateRetry`. */
 const statusAttemptsMax = 5
+/** Upstream's kubelet reports the node's status with the client of its heartbeats, which alone has a timeout. */
+const statusTimeoutMs = 10_000
 /** The shortest sleep, as a fraction of the period. It prevents a node that just woke from waking again immediately. */
 const delayFractionMin = 0.02
 const started: Attribution = { reason: 'it had started', causes: [] }
@@ -210,7 +212,7 @@ export class NodeAgent {
     runtimeHealth.checkSilent()
     const runtimeCauses = runtimeHealth.outageCauses()
     const reported: readonly ReportedProblem[] = runtimeCauses.length > 0 ? [...problems, 'runtime'] : problems
-    const found = yield* this.#client.get(resources.nodes, { name: facts.name })
+    const found = yield* this.#client.get(resources.nodes, { name: facts.name }, { timeoutMs: statusTimeoutMs })
     if (!found.ok) return false
     this.#uid = found.value.metadata.uid ?? ''
     const isUnschedulable = found.value.spec?.unschedulable === true
@@ -228,7 +230,8 @@ export class NodeAgent {
     const patch = { status: { ...status, addresses: [...(status.addresses ?? []), { $patch: 'replace' }] } }
     const write = this.#client.patch(resources.nodes, { name: facts.name }, patch, {
       type: 'strategic',
-      subresource: 'status'
+      subresource: 'status',
+      timeoutMs: statusTimeoutMs
     })
     const why = force ? started : this.#attributeStatus(found.value, problems, runtimeCauses)
     const result = yield* because(this.#ctx, why, write)
