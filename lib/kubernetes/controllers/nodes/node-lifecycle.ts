@@ -4,11 +4,11 @@
 // NoSchedule taints follow a node's conditions at once, and NoExecute taints only after a periodic health check. These
 // evict pods, so they are applied to a limited number of nodes per second in each zone. None are applied while every
 // zone is down, because the problem is then more likely the connection to the control plane (upstream's disruption
-// modes).
+// modes). As upstream, a new controller first removes every NoExecute taint, and then applies them again at that rate.
 
-import type { Flow } from '../../../runtime/actor/index.js'
-import { indexers, lastChangeOf, resources } from '../../client/index.js'
-import type { Node, Pod } from '../../kinds/index.js'
+import type { Attribution, Flow } from '../../../runtime/actor/index.js'
+import { type ApiResult, indexers, lastChangeOf, resources } from '../../client/index.js'
+import type { Node, Pod, Taint } from '../../kinds/index.js'
 import { findCondition, formatTime, parseTime, semanticEqual } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { isPodReady, isPodTerminal } from '../pods/pod-status-predicates.js'
@@ -25,7 +25,13 @@ import {
   zoneOf
 } from './node-health.js'
 import { startNodeIpam } from './node-ipam.js'
-import { attributeTaints, attributeUnreachable, holdOfTaint, type ZoneHealth } from './node-reasons.js'
+import {
+  attributeFirstSight,
+  attributeTaints,
+  attributeUnreachable,
+  holdOfTaint,
+  type ZoneHealth
+} from './node-reasons.js'
 import { startTtlController } from './node-ttl.js'
 import { TaintEvictionController } from './taint-eviction.js'
 
@@ -76,6 +82,8 @@ class NodeLifecycleController {
   readonly #checkedStatuses = new Map<string, string>()
   /** The unreachable nodes whose pods still have to be marked as not ready. */
   readonly #nodesWithPodsToMark = new Set<string>()
+  /** The nodes that already had a NoExecute taint when this controller registered them, until it is removed. */
+  readonly #nodesToUntaint = new Set<string>()
   #allZonesDown = false
   #isCheckingHealth = false
   #nextCheckMs = 0
@@ -131,22 +139,26 @@ class NodeLifecycleController {
       if (clockJumpMs > 0)
         for (const [name, heartbeat] of this.#heartbeats)
           this.#heartbeats.set(name, { ...heartbeat, seenMs: heartbeat.seenMs + clockJumpMs })
-      if (!this.#scope.synced) continue
-      this.#isCheckingHealth = true
-      this.#recordRegistrationEvents()
-      const responsive: Node[] = []
-      const unresponsive: Node[] = []
-      for (const node of this.#nodes.store.values())
-        (this.#isHeartbeatOverdue(node) ? unresponsive : responsive).push(node)
-      const nodes = responsive.concat(yield* this.#scope.all(unresponsive.map(node => this.#markNodeUnknown(node))))
-      this.#updateZoneStates(nodes)
-      this.#isCheckingHealth = false
-      this.#checkedStatuses.clear()
-      // The cache is read again because a node may have changed during this check. It may not yet show this check's own
-      // writes.
-      const overdue = new Set(unresponsive)
-      for (const node of this.#nodes.store.values()) this.#queueCheckedNode(node, overdue.has(node))
+      if (this.#scope.synced) yield* this.#checkHealth()
     }
+  }
+
+  *#checkHealth(): Flow<void> {
+    if (this.#isCheckingHealth) return
+    this.#isCheckingHealth = true
+    this.#registerNodes()
+    const responsive: Node[] = []
+    const unresponsive: Node[] = []
+    for (const node of this.#nodes.store.values())
+      (this.#isHeartbeatOverdue(node) ? unresponsive : responsive).push(node)
+    const nodes = responsive.concat(yield* this.#scope.all(unresponsive.map(node => this.#markNodeUnknown(node))))
+    this.#updateZoneStates(nodes)
+    this.#isCheckingHealth = false
+    this.#checkedStatuses.clear()
+    // The cache is read again because a node may have changed during this check. It may not yet show this check's own
+    // writes.
+    const overdue = new Set(unresponsive)
+    for (const node of this.#nodes.store.values()) this.#queueCheckedNode(node, overdue.has(node))
   }
 
   #queueCheckedNode(node: Node, isUnresponsive: boolean): void {
@@ -158,9 +170,9 @@ class NodeLifecycleController {
 
   /**
    * Records events for added and removed nodes, so that `kubectl describe node` shows when the controller started
-   * monitoring a node.
+   * monitoring a node. An added node loses its NoExecute taint.
    */
-  #recordRegistrationEvents(): void {
+  #registerNodes(): void {
     const recordEvent = (name: string, uid: string, reason: string, message: string): void =>
       this.#recorder.event({ kind: 'Node', name, uid }, 'Normal', reason, `Node ${name} event: ${message}`)
     for (const [name, uid] of this.#registered) {
@@ -168,10 +180,11 @@ class NodeLifecycleController {
       this.#registered.delete(name)
       recordEvent(name, uid, 'RemovingNode', `Removing Node ${name} from Controller`)
     }
-    for (const { metadata } of this.#nodes.store.values()) {
-      const { name = '', uid = '' } = metadata
+    for (const node of this.#nodes.store.values()) {
+      const { name = '', uid = '' } = node.metadata
       if (this.#registered.has(name)) continue
       this.#registered.set(name, uid)
+      if (hasEvictionTaint(node)) this.#nodesToUntaint.add(name)
       recordEvent(name, uid, 'RegisteredNode', `Registered Node ${name} in Controller`)
     }
   }
@@ -188,12 +201,17 @@ class NodeLifecycleController {
     this.#heartbeats.delete(name)
     this.#lastStatuses.delete(name)
     this.#checkedStatuses.delete(name)
+    this.#nodesToUntaint.delete(name)
     this.#nodesWithPodsToMark.delete(name)
   }
 
   *#reconcile(name: string): Flow<ReconcileResult> {
     const node = this.#nodes.store.get(name)
     if (node === undefined) return 'done'
+    // Upstream checks as soon as it starts, so the evictions that are under way must not go on for a whole period.
+    const isEvicting = readyStatus(node) !== 'True' && hasEvictionTaint(node)
+    if (isEvicting && this.#registered.size === 0) this.#scope.ctx.run(this.#checkHealth())
+    if (this.#nodesToUntaint.has(name)) return yield* this.#removeInheritedTaint(node)
     if (!(yield* this.#syncTaints(node))) return 'retry'
     const status = readyStatus(node)
     const lastStatus = this.#lastStatuses.get(name)
@@ -259,7 +277,7 @@ class NodeLifecycleController {
   // Taints ------------------------------------------------------------------------------------------
 
   *#syncTaints(node: Node): Flow<boolean> {
-    const { ctx, client } = this.#scope
+    const { ctx } = this.#scope
     const isChecked = this.#checkedStatuses.get(node.metadata.name ?? '') === readyStatus(node)
     if (!isChecked) this.#awaitHealthCheck(node)
     const mayEvict = isChecked ? this.#acquireEvictionPermit(node) : undefined
@@ -267,14 +285,30 @@ class NodeLifecycleController {
     if (mayEvict !== undefined || readyStatus(node) === 'True')
       this.#publishHold(node, mayEvict === false && hasReported(node))
     if (semanticEqual(taints, node.spec?.taints)) return true
-    const { uid, resourceVersion, name } = node.metadata
-    const patch = { metadata: { uid, resourceVersion }, spec: { taints } }
     const why = attributeTaints(node, taints, this.#zones.get(zoneOf(node)))
-    const result = yield* this.#scope.because(why, client.patch(resources.nodes, { name }, patch))
+    const result = yield* this.#writeTaints(node, taints, why)
     const zone = this.#zones.get(zoneOf(node))
     // A failed write returns the token that it has spent, so that the retry does not wait for the rate limiter.
     if (!result.ok && zone !== undefined && mayEvict && !hasEvictionTaint(node)) zone.tokens = 1
     return result.ok || result.error.reason === 'NotFound'
+  }
+
+  *#removeInheritedTaint(node: Node): Flow<ReconcileResult> {
+    const { name = '' } = node.metadata
+    if (hasEvictionTaint(node)) {
+      const taints = planNodeTaints(node, false, this.#scope.ctx.clusterMs)
+      const result = yield* this.#writeTaints(node, taints, attributeFirstSight(node))
+      if (!result.ok) return 'retry'
+    }
+    this.#nodesToUntaint.delete(name)
+    this.#queue.add(name)
+    return 'done'
+  }
+
+  #writeTaints({ metadata }: Node, taints: readonly Taint[], why: Attribution): Flow<ApiResult<Node>> {
+    const { uid, resourceVersion, name } = metadata
+    const patch = { metadata: { uid, resourceVersion }, spec: { taints } }
+    return this.#scope.because(why, this.#scope.client.patch(resources.nodes, { name }, patch))
   }
 
   #publishHold(node: Node, isDenied: boolean): void {

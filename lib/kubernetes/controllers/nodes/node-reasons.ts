@@ -52,6 +52,11 @@ export function attributeTaints(node: Node, taints: readonly Taint[], zone: Zone
   return { causes: [lastChangeOf(node, 'Ready', 'unschedulable', 'MemoryPressure', 'DiskPressure', 'PIDPressure')] }
 }
 
+export const attributeFirstSight = (node: Node): Attribution => ({
+  reason: 'it had only just begun to monitor the node',
+  causes: [lastChangeOf(node, 'NoExecute')]
+})
+
 /** The state of a zone in which a failed node has no NoExecute taint yet. */
 export interface ZoneHealth {
   readonly failed: readonly Node[]
