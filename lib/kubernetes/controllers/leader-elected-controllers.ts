@@ -40,6 +40,7 @@ export class LeaderElectedControllers {
   /** The identity of the leader, if the leader runs in another kabuki process. */
   #remoteLeader: string | undefined
   #leadingSinceMs = 0
+  #isFailover = false
 
   constructor(
     ctx: Context<unknown>,
@@ -60,7 +61,7 @@ export class LeaderElectedControllers {
     this.#supervisor = new ControllerSupervisor(ctx, config.keptDown ?? [], {
       mayRun: definition => this.#mayRun(definition),
       spawn: (address, definition) => {
-        const options = { ...config.options, leadingSinceMs: this.#leadingSinceMs }
+        const options = { ...config.options, leadingSinceMs: this.#leadingSinceMs, isFailover: this.#isFailover }
         spawn(
           address,
           { name: definition.name, options },
@@ -160,6 +161,7 @@ export class LeaderElectedControllers {
   #handleStartedLeading(isFailover: boolean): void {
     this.#ctx.log('started leading')
     this.#leadingSinceMs = this.#ctx.clusterMs
+    this.#isFailover = isFailover
     this.#publishStatus()
     this.#lazyStart.start(isFailover)
   }

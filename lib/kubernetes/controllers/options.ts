@@ -54,6 +54,8 @@ export interface ControllerOptions {
   readonly balancerPrefixes: readonly string[]
   /** When the controller manager took its Lease, on the cluster's clock. The manager sets this for each controller. */
   readonly leadingSinceMs?: number
+  /** Whether the manager took over from an earlier leader. The manager sets this. */
+  readonly isFailover?: boolean
 }
 
 export const controllerDefaults: ControllerOptions = {

@@ -11,8 +11,9 @@
 //
 // A kind that cannot be read delays only its own objects and their dependents. The exception is orphaning and
 // foreground deletion, which wait briefly for newly discovered kinds to be listed because those may include dependents.
+// Also, as upstream, a new leader collects nothing until it has listed every kind, or has waited for 30 s.
 
-import type { Flow } from '../../../runtime/actor/index.js'
+import { delay, type Flow, type FlowHandle } from '../../../runtime/actor/index.js'
 import {
   type EventRecorder,
   groupResource,
@@ -94,6 +95,7 @@ const deleteAttemptsMax = 10 // The number of attempts to delete an object that 
 const listWaitMs = { orphan: 15_000, foreground: 4_000 }
 // The collector stops waiting for a kind after its list request was rejected this many times.
 const listRejectionsMax = 3
+const initialSyncTimeoutMs = 30_000
 const listPollMs = 20
 const crdGroup = 'apiextensions.k8s.io'
 
@@ -108,6 +110,8 @@ class GarbageCollector {
   readonly #recorder: EventRecorder
   readonly #queue
   readonly #discoveryQueue
+  /** This is set while a new leader waits for its first lists. `keys` is the work that has come up meanwhile. */
+  #initialSync: { readonly timeout: FlowHandle; readonly keys: Set<string> } | undefined
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
@@ -115,10 +119,52 @@ class GarbageCollector {
     this.#discoveryQueue = scope.loop({ workers: 1, reconcile: () => this.#discover() })
     this.#queue = scope.loop({
       workers: 20, // Upstream's default for `--concurrent-gc-syncs`.
-      reconcile: key =>
-        key.startsWith('orphan/') ? this.#orphanDependents(key.slice('orphan/'.length)) : this.#attemptToDelete(key)
+      reconcile: key => this.#reconcile(key)
     })
+    this.#startInitialSync()
     this.#discoveryQueue.add('')
+  }
+
+  *#reconcile(key: string): Flow<ReconcileResult> {
+    if (this.#initialSync !== undefined) {
+      this.#initialSync.keys.add(key)
+      return 'done'
+    }
+    if (key.startsWith('orphan/')) return yield* this.#orphanDependents(key.slice('orphan/'.length))
+    return yield* this.#attemptToDelete(key)
+  }
+
+  // The initial sync ---------------------------------------------------------------------------------
+
+  /**
+   * Upstream's collector starts with its manager, and this one when it is needed. So the time counts from the takeover.
+   * The first leader of a cluster does not wait, because no kind was broken yet when it started.
+   */
+  #startInitialSync(): void {
+    const { ctx, options } = this.#scope
+    if (options.isFailover !== true) return
+    const ledMs = Math.max(0, ctx.clusterMs - (options.leadingSinceMs ?? 0))
+    if (ledMs >= initialSyncTimeoutMs) return
+    const timeout = ctx.run(this.#endInitialSyncAfter(initialSyncTimeoutMs - ledMs))
+    this.#initialSync = { timeout, keys: new Set() }
+  }
+
+  *#endInitialSyncAfter(delayMs: number): Flow<void> {
+    yield* delay(delayMs)
+    this.#endInitialSync()
+  }
+
+  #endInitialSyncIfListed(): void {
+    if (this.#initialSync === undefined || this.#informers.size === 0) return
+    if ([...this.#informers.values()].every(({ synced }) => synced)) this.#endInitialSync()
+  }
+
+  #endInitialSync(): void {
+    if (this.#initialSync === undefined) return
+    const { timeout, keys } = this.#initialSync
+    this.#initialSync = undefined
+    timeout.cancel()
+    for (const key of keys) this.#queue.add(key)
   }
 
   // Discovering and watching kinds -------------------------------------------------------------------
@@ -139,6 +185,7 @@ class GarbageCollector {
       this.#enqueueWork(this.#graph.invalidateResource(name))
     }
     for (const [name, resource] of served) if (!this.#informers.has(name)) this.#watchResource(name, resource)
+    this.#endInitialSyncIfListed()
     const [failure] = discovery.failures
     return failure === undefined ? 'done' : { blockedBy: `cannot discover ${failure.text}` }
   }
@@ -157,6 +204,7 @@ class GarbageCollector {
       },
       listed: () => this.#enqueueWork(this.#graph.invalidateResource(name))
     })
+    informer.whenSynced(() => this.#endInitialSyncIfListed())
     const endHold = ({ metadata }: ApiObject): void => this.#scope.holds.set(objectOf(resource, metadata), undefined)
     informer.addHandler({
       update: (old, object) => (deletesDependents(old) && !deletesDependents(object) ? endHold(object) : undefined),
