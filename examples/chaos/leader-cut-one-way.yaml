@@ -1,8 +1,8 @@
-question: The store's leader can send messages but cannot receive any. Does it stay the leader?
+question: The store's leader can send packets but cannot receive any. Does it stay the leader?
 answer: >-
-  No. Its heartbeats keep the other members from starting an election, but it gets no
-  responses, so it steps down and they elect a new leader. A third of all calls keep
-  failing, because they go to the API server on the old leader's machine.
+  No. The members talk over TCP, which stalls without acknowledgements, so its heartbeats
+  stop arriving too. It steps down, and the others elect a new leader. A third of all calls
+  keep failing, because they go to the API server on the old leader's machine.
 cluster: { nodes: 1, apiservers: 3 }
 probes:
   - call: api/write

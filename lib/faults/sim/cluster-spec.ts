@@ -16,6 +16,8 @@ export interface SimulatedClusterSpec {
     readonly ok: boolean
     readonly selected?: readonly { readonly name: string }[]
   }
+  /** If set, a message needs only its own direction of a link. By default it stands for TCP, which needs both. */
+  readonly sendsDatagrams?: true
   /** The restart policy of the supervisors. */
   readonly policy?: Partial<RestartPolicy>
   /** Returns the reason why this cluster does not support a kind of fault, if any. */

@@ -1,7 +1,7 @@
 // The fault host for the simulator. It carries out the injector's requests, and ends faults in virtual time.
 
 import { type ApiClient, resources } from '../../kubernetes/client/index.js'
-import { ask, type Flow, machineOf, type Ref } from '../../runtime/actor/index.js'
+import { ask, type Flow, machineOf, type Ref, stalledLinksOf } from '../../runtime/actor/index.js'
 import {
   type ClientContext,
   rootMachine,
@@ -164,7 +164,8 @@ export class SimulatedHost implements FaultHost {
     for (const machine of before.gone.filter(name => !conditions.gone.includes(name)))
       for (const child of this.#childrenOf(machine)) client.tell(supervisorOf(machine), 'add', child)
     this.#components.applyConditions(conditions)
-    setLinkConditions(world, conditions.links)
+    const stalled = this.#options.spec.sendsDatagrams === true ? [] : stalledLinksOf(conditions.links)
+    setLinkConditions(world, conditions.links, stalled)
     world.setClocks(conditions.clocks)
     for (const steps of this.#kubelets.applyConditions(conditions)) runSteps(steps, () => {})
     setDisks(

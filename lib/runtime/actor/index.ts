@@ -74,7 +74,8 @@ export {
   type LinkCondition,
   randomDeliveries,
   randomLinkDelayMs,
-  reorderDelayFactor
+  reorderDelayFactor,
+  stalledLinksOf
 } from './link-condition.js'
 export { type ClockCondition, type ClockSettings, clockSettingsOf } from './machine-clock.js'
 export {

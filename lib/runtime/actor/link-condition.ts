@@ -29,6 +29,18 @@ export interface LinkCondition {
 export const isRejecting = (...links: readonly [LinkCondition | undefined, LinkCondition | undefined]): boolean =>
   links.every(link => link?.cut === true && link.silent !== true)
 
+const dropsEverything = ({ cut, loss }: LinkCondition): boolean => cut === true || loss === 1
+
+/**
+ * Returns the links on which TCP stalls although they carry packets, because the opposite link drops every
+ * acknowledgement. Links are named `from>to`.
+ */
+export function stalledLinksOf(links: Readonly<Record<string, LinkCondition>>): string[] {
+  const dead = new Set(Object.keys(links).filter(linkKey => dropsEverything(links[linkKey] ?? {})))
+  const opposite = [...dead].map(linkKey => linkKey.split('>').reverse().join('>'))
+  return opposite.filter(linkKey => !dead.has(linkKey))
+}
+
 /** The time after which an actor's death is reported even across a cut link, as a keepalive timeout would report it. */
 export const failureDetectionMs = 15_000
 /** A reordered message takes up to this multiple of its usual delay. */

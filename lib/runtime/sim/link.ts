@@ -38,6 +38,7 @@ export class MachineLink {
   readonly baseDelayUs: number
   readonly held: HeldDelivery[] = []
   cut = false
+  isStalled = false // Messages are lost, because they stand for TCP and the opposite link drops everything.
   slowFactor = 1 // Multiplies the delay.
   addedDelayUs = 0
   jitterUs = 0 // Up to this much is added to each delay.
@@ -54,6 +55,7 @@ export class MachineLink {
 
   clearFaults(): void {
     this.cut = false
+    this.isStalled = false
     this.slowFactor = 1
     this.addedDelayUs = 0
     this.jitterUs = 0

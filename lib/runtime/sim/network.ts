@@ -103,11 +103,12 @@ export class SimNetwork {
       )
       return true
     }
-    const dropReason = machineLink.cut
-      ? 'cut off'
-      : machineLink.loss > 0 && this.#random() < machineLink.loss
-        ? 'lost'
-        : undefined
+    const dropReason =
+      machineLink.cut || machineLink.isStalled
+        ? 'cut off'
+        : machineLink.loss > 0 && this.#random() < machineLink.loss
+          ? 'lost'
+          : undefined
     if (dropReason === undefined) this.#transmit(link, machineLink, envelope, departUs)
     else {
       this.#trace.increment(`network: ${dropReason}`)

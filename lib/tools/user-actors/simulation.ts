@@ -51,6 +51,7 @@ export function createSimulatedActors(
     supervisor: createSupervisor(name => actors.get(name) as AnyActor),
     machines: system.machines,
     policy: restartPolicy,
+    sendsDatagrams: true,
     resources: new Map(),
     controllersOf: () => ({ ok: true }),
     rejectionOf: unsupportedFaultMessage,

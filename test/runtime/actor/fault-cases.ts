@@ -53,6 +53,18 @@ export const faultCases: readonly SemanticsCase[] = [
     }
   },
   {
+    name: 'a stalled link loses messages until the opposite link is healed',
+    async run(t, h) {
+      await h.start(a)
+      await h.start(b)
+      await h.setLinks({ 'm2>m1': { cut: true } }, ['m1>m2'])
+      await play(h, a, { do: 'tell', to: b, text: 'stalled' })
+      await h.setLinks({})
+      await playAndFlush(h, a, b, { do: 'tell', to: b, text: 'healed' })
+      t.strictSame(loggedTexts(h, b), ['healed'])
+    }
+  },
+  {
     name: 'a request whose reply was lost fails indefinitely when the last actor of the receiving thread exits',
     async run(t, h) {
       await h.start(a)

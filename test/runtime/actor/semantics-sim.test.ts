@@ -100,7 +100,7 @@ class SimHarness implements Harness {
     return counters
   }
 
-  readonly setLinks: Harness['setLinks'] = async links => setLinkConditions(this.#world, links)
+  readonly setLinks: Harness['setLinks'] = async (links, stalled) => setLinkConditions(this.#world, links, stalled)
   readonly setClocks: Harness['setClocks'] = async clocks => this.#world.setClocks(clocks)
 
   async fillDisk(machine: string, full: boolean): Promise<void> {

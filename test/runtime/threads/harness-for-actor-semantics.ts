@@ -85,7 +85,7 @@ export class HostHarness implements Harness {
     return this.runtime.advanceClock(ms, { stepMs: ms, keepsTimeouts: true })
   }
 
-  readonly setLinks: Harness['setLinks'] = links => this.runtime.setFaults(networkFaultsOf(links))
+  readonly setLinks: Harness['setLinks'] = (links, stalled) => this.runtime.setFaults(networkFaultsOf(links, stalled))
   readonly setClocks: Harness['setClocks'] = clocks => this.runtime.setClocks(clocks)
 
   async counters(thread: string): Promise<{ deadLetters: number; refused: number; expired: number }> {

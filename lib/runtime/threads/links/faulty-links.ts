@@ -43,6 +43,7 @@ export class FaultyLinks {
   readonly #held = new Map<Envelope, (() => void) | undefined>()
   readonly #duplicates = new WeakSet<Envelope>()
   #links: ReadonlyMap<string, LinkCondition> = new Map()
+  #stalled: ReadonlySet<string> = new Set()
 
   constructor(transport: FaultyLinkTransport, random: Random, scheduler: Scheduler) {
     this.#scheduler = scheduler
@@ -60,8 +61,9 @@ export class FaultyLinks {
     return [...this.#delayQueues.keys()]
   }
 
-  set(links: ReadonlyMap<string, LinkCondition>): void {
+  set(links: ReadonlyMap<string, LinkCondition>, stalled: readonly string[] = []): void {
     this.#links = links
+    this.#stalled = new Set(stalled)
     for (const [linkKey, queue] of this.#delayQueues) {
       const { delayMs = 0, jitterMs = 0 } = links.get(linkKey) ?? healthyLink
       queue.capDelay(delayMs + jitterMs)
@@ -74,7 +76,7 @@ export class FaultyLinks {
   /** Returns whether an envelope must go through `send`, even if its receiver is in this thread. */
   readonly affects = (envelope: Envelope): boolean => {
     const linkKey = linkKeyOf(envelope)
-    return this.#links.has(linkKey) || this.#delayQueues.has(linkKey)
+    return this.#links.has(linkKey) || this.#stalled.has(linkKey) || this.#delayQueues.has(linkKey)
   }
 
   /** Sends an envelope, subject to the faults of its link. Returns false if the link is full. */
@@ -82,9 +84,10 @@ export class FaultyLinks {
     const linkKey = linkKeyOf(envelope)
     const link = this.#links.get(linkKey) ?? healthyLink
     if (isSupervision(envelope)) return link.cut === true ? this.#hold(envelope) : this.#sendSupervision(envelope)
-    const [first, second] = randomDeliveries(link, this.#random)
+    const isBlocked = this.#isBlocked(linkKey)
+    const [first, second] = isBlocked ? [] : randomDeliveries(link, this.#random)
     if (first === undefined) {
-      this.#transport.onLost(envelope, link.cut !== true)
+      this.#transport.onLost(envelope, !isBlocked)
       return true
     }
     // A rejection guarantees that the request had no effect. So only an accepted envelope is duplicated, and a
@@ -100,7 +103,7 @@ export class FaultyLinks {
    * yet.
    */
   readonly admits = (envelope: Envelope): boolean => {
-    const isCutOff = this.#links.get(linkKeyOf(envelope))?.cut === true && !isSupervision(envelope)
+    const isCutOff = this.#isBlocked(linkKeyOf(envelope)) && !isSupervision(envelope)
     if (isCutOff) this.#transport.onLost(envelope, false)
     return !isCutOff
   }
@@ -108,6 +111,10 @@ export class FaultyLinks {
   close(): void {
     for (const queue of this.#delayQueues.values()) queue.close()
     for (const cancelExpiry of this.#held.values()) cancelExpiry?.()
+  }
+
+  #isBlocked(linkKey: string): boolean {
+    return this.#links.get(linkKey)?.cut === true || this.#stalled.has(linkKey)
   }
 
   #duplicate(envelope: Envelope): Envelope {

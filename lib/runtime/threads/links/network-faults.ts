@@ -11,6 +11,8 @@ export interface NetworkFaults {
   readonly slowMs: Readonly<Record<string, number>>
   /** The remaining conditions of each link, such as jitter, loss, duplication and reordering. */
   readonly noise?: Readonly<Record<string, Omit<LinkCondition, 'cut' | 'delayMs'>>>
+  /** The links that lose the actors' messages too (see `stalledLinksOf`). I/O ports model TCP and UDP themselves. */
+  readonly stalled?: readonly string[]
 }
 
 export const noFaults: NetworkFaults = { cut: [], slowMs: {} }
@@ -19,7 +21,10 @@ export const noFaults: NetworkFaults = { cut: [], slowMs: {} }
  * Converts link conditions to `NetworkFaults`. Without any conditions it returns the `noFaults` constant, so callers
  * can compare by identity.
  */
-export function networkFaultsOf(links: Readonly<Record<string, LinkCondition>>): NetworkFaults {
+export function networkFaultsOf(
+  links: Readonly<Record<string, LinkCondition>>,
+  stalled: readonly string[] = []
+): NetworkFaults {
   const all = Object.entries(links)
   if (all.length === 0) return noFaults
   return {
@@ -31,7 +36,8 @@ export function networkFaultsOf(links: Readonly<Record<string, LinkCondition>>):
       all.flatMap(([linkKey, { cut: _, delayMs: __, ...noise }]) =>
         Object.keys(noise).length > 0 ? [[linkKey, noise]] : []
       )
-    )
+    ),
+    ...(stalled.length > 0 && { stalled })
   }
 }
 

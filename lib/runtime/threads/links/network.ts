@@ -121,7 +121,7 @@ export class ThreadNetwork implements LinkEvents {
       seededRandom((this.#seed + this.#ordinal) >>> 0),
       this.#events
     )
-    this.#faultyLinks.set(links)
+    this.#faultyLinks.set(links, faults.stalled)
   }
 
   close(): void {
