@@ -10,6 +10,7 @@
 //   minutes, new messages update one Event, with the prefix "(combined from similar events)".
 // - For each object and event type, a source may send a burst of 25 events, and then one every five minutes.
 //
+// As in client-go, a write that gets no response is repeated for about two minutes, so events survive a short outage.
 // Events that exceed a limit are dropped and counted.
 
 import type { Attribution, Flow } from '../../runtime/actor/index.js'
@@ -18,6 +19,7 @@ import type { Event } from '../kinds/index.js'
 import { type ApiObject, formatTime, type ObjectReference } from '../object/index.js'
 import type { ApiClient, ClientContext } from './api-client.js'
 import { resources } from './resource.js'
+import type { ApiResult } from './result.js'
 
 export interface EventRecorderOptions {
   readonly component: string // The name of the event source, such as `deployment-controller`.
@@ -33,6 +35,9 @@ const cacheEntriesMax = 4096 // The size limit of each cache. The oldest key is 
 // A component's real work takes priority over its events, so events queue up during a burst.
 const queuedEventsMax = 4_000
 const messageBytesMax = 1024
+// client-go makes 12 attempts, 10 s apart. Here the client's own attempts to reconnect take up that time.
+const sendAttemptsMax = 12
+const sendMsMax = 110_000
 const concurrentSendsMax = 16 // The maximum number of objects that have an event in flight.
 
 interface QueuedEvent {
@@ -147,7 +152,7 @@ export class EventRecorder {
   *#incrementCount(recorded: RecordedEvent, event: Event): Flow<boolean> {
     recorded.count++
     const patch = { count: recorded.count, lastTimestamp: event.lastTimestamp, message: event.message }
-    const result = yield* this.#client.patch(resources.events, recorded, patch, { type: 'strategic' })
+    const result = yield* this.#send(() => this.#client.patch(resources.events, recorded, patch, { type: 'strategic' }))
     if (!result.ok && result.error.reason === 'NotFound') return false
     if (!result.ok) this.dropped++
     return true
@@ -155,10 +160,22 @@ export class EventRecorder {
 
   *#createEvent(key: string, event: Event): Flow<void> {
     const { name, namespace } = event.metadata as { name: string; namespace: string }
-    const result = yield* this.#client.post(resources.events, { ...event, metadata: { namespace, name } })
+    const result = yield* this.#send(() =>
+      this.#client.post(resources.events, { ...event, metadata: { namespace, name } })
+    )
     if (result.ok)
       setWithEviction(this.#recorded, key, { name, namespace, firstTimestamp: event.firstTimestamp ?? '', count: 1 })
     else this.dropped++
+  }
+
+  /** Repeating a write is safe, because a creation has a fixed name and a patch has an absolute count. */
+  *#send<V>(write: () => Flow<ApiResult<V>>): Flow<ApiResult<V>> {
+    const deadlineMs = this.#ctx.nowMs + sendMsMax
+    for (let attempts = 1; ; attempts++) {
+      const result = yield* write()
+      const hasResponded = result.ok || result.error.code !== 0
+      if (hasResponded || attempts >= sendAttemptsMax || this.#ctx.nowMs >= deadlineMs) return result
+    }
   }
 
   /**

@@ -408,6 +408,24 @@ t.test('the event recorder counts repeated events, combines similar ones, and li
   )
 })
 
+for (const [outageMs, count, verb] of [
+  [100_000, 1, 'survives'],
+  [130_000, 0, 'is dropped during']
+] as const)
+  t.test(`an event ${verb} an outage of ${outageMs / 1000} s`, async t => {
+    const { world, history, apiservers } = startCluster(63, 1)
+    const pod = { apiVersion: 'v1', kind: 'Pod', namespace: 'default', name: 'web' }
+    world.killThread('control-0/apiserver')
+    world.client.perform(ctx => {
+      const recorder = new EventRecorder(ctx, new ApiClient(ctx, { apiservers }), { component: 'tester' })
+      recorder.event(pod, 'Normal', 'Killing', 'during the outage')
+    })
+    world.run(world.nowMs + outageMs)
+    world.restart(() => true)
+    world.run(world.nowMs + 15_000)
+    t.equal(history.all<Event>(resources.events).length, count)
+  })
+
 t.test('two components can record an event about one object in the same millisecond', async t => {
   const { world, history, apiservers } = startCluster(62)
   const pod = { apiVersion: 'v1', kind: 'Pod', namespace: 'default', name: 'web' }
