@@ -19,14 +19,15 @@ export interface MemberConfig {
   readonly beside?: readonly SidecarActor[]
   readonly tickMs?: number
   /**
-   * These two replace the default timing with etcd's, in which a tick is one heartbeat interval. Set both or neither.
+   * These two replace the default timing with etcd's, in which a tick is one heartbeat interval and elections have no
+   * shortcuts. Set both or neither.
    */
   readonly heartbeatIntervalMs?: number
   readonly electionTimeoutMs?: number
   readonly raft?: Partial<Omit<RaftConfig, 'random' | 'membership'>>
   /**
    * Serves linearizable reads without a round of heartbeats while the leader's lease lasts. All members must use the
-   * same setting and share one clock (see lib/store/raft/config.ts).
+   * same setting and share one clock (see lib/store/raft/config.ts). It has no effect with etcd's timing.
    */
   readonly leaseReads?: boolean
   readonly segmentBytesMax?: number
@@ -96,6 +97,11 @@ const leaderLeaseShare = 0.75
 
 export const tickMsOf = (config: MemberConfig): number => config.tickMs ?? config.heartbeatIntervalMs ?? tickMsDefault
 
+export const hasEtcdTiming = (config: MemberConfig): boolean => config.electionTimeoutMs !== undefined
+
+/** etcd has no lease reads. They would change its elections, because a restarted member could not vote at once. */
+export const hasLeaseReads = (config: MemberConfig): boolean => config.leaseReads === true && !hasEtcdTiming(config)
+
 function raftLimitsOf({ heartbeatIntervalMs, electionTimeoutMs }: MemberConfig): typeof raftDefaults {
   if (heartbeatIntervalMs === undefined || electionTimeoutMs === undefined) return raftDefaults
   const electionTicks = Math.floor(electionTimeoutMs / heartbeatIntervalMs)
@@ -105,14 +111,15 @@ function raftLimitsOf({ heartbeatIntervalMs, electionTimeoutMs }: MemberConfig):
     heartbeatTicks: 1,
     electionTicks,
     electionJitterTicks: electionTicks,
-    // A long timeout is chosen for slow disks or links, on which a round of voting is slow too.
-    retryTicks: Math.ceil(electionTicks / 2),
     snapshotTicksMax: Math.ceil(snapshotTimeoutMs / heartbeatIntervalMs)
   }
 }
 
 export const heartbeatTicksOf = (config: MemberConfig): number =>
   config.raft?.heartbeatTicks ?? raftLimitsOf(config).heartbeatTicks
+
+export const electionTicksOf = (config: MemberConfig): number =>
+  config.raft?.electionTicks ?? raftLimitsOf(config).electionTicks
 
 export const hasPreVote = (config: MemberConfig): boolean => config.raft?.preVote !== false
 
@@ -125,12 +132,13 @@ export function electionTimeoutMsOf(config: MemberConfig): number {
 export function raftConfigOf(ctx: MemberContext, config: MemberConfig): RaftConfig {
   const raft = {
     ...raftLimitsOf(config),
+    waitsForTimeouts: hasEtcdTiming(config),
     ...config.raft,
     id: ctx.self,
     membership: initialMembership(config.members),
     random: ctx.random
   }
-  if (config.leaseReads !== true) return raft
+  if (!hasLeaseReads(config)) return raft
   const leaseMs = leaderLeaseShare * (raft.electionTicks - 1) * tickMsOf(config)
   return { ...raft, leaseReads: { nowMs: () => ctx.nowMs, leaseMs, clocksAgree: () => ctx.clocksAgree } }
 }

@@ -7,7 +7,7 @@ import { Applier } from './applier.js'
 import { AccessControl } from './auth/access-control.js'
 import { AuthService } from './auth/auth-service.js'
 import { Tokens } from './auth/tokens.js'
-import { heartbeatTicksOf, type MemberConfig, tickMsOf } from './config.js'
+import { hasEtcdTiming, heartbeatTicksOf, type MemberConfig, tickMsOf } from './config.js'
 import { CommitNotifications } from './consensus/commit-notifications.js'
 import { Elections } from './consensus/early-elections.js'
 import { LinearizableReads } from './consensus/linearizable-reads.js'
@@ -45,12 +45,18 @@ export function createMember(
   config: MemberConfig,
   recovered: RecoveredState,
   peers: PeerMonitor,
-  clocks: Pick<MemberContext, 'nowMs' | 'skippedMs'>
+  ctx: Pick<MemberContext, 'nowMs' | 'skippedMs' | 'random'>
 ) {
   const { raft, stateMachine, log, reserve, proposerId } = recovered
+  // etcd's members are separate processes, whose ticks are out of step. Ours start together, and would split more
+  // votes.
+  const tickPhaseMs = hasEtcdTiming(config) ? ctx.random() * tickMsOf(config) : 0
 
   // These components feed Raft with time, messages, writes and reads.
-  const ticker = new Ticker(raft, tickMsOf(config), heartbeatTicksOf(config), clocks)
+  const ticker = new Ticker(raft, tickMsOf(config), heartbeatTicksOf(config), {
+    nowMs: ctx.nowMs - tickPhaseMs,
+    skippedMs: ctx.skippedMs
+  })
   const notifications = new CommitNotifications()
   const inbox = new RaftInbox({ raft, reserve })
   const outbox = new RaftOutbox(notifications)

@@ -77,6 +77,11 @@ export interface RaftConfig extends Partial<RaftLimits> {
    * term with every attempt, and deposes the leader when it returns (Raft thesis §9.6).
    */
   readonly preVote?: boolean
+  /**
+   * Whether elections have no shortcuts, as in etcd-io/raft. A follower then ignores a lost link to its leader, and a
+   * candidate waits for a whole election timeout instead of `retryTicks`.
+   */
+  readonly waitsForTimeouts?: boolean
 }
 
 export const defaultLimits: RaftLimits = {

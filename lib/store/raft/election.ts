@@ -48,7 +48,8 @@ export function idleElectionTicks({
  * schedules an early pre-vote. With lease reads it does nothing, because the leader may still rely on our lease.
  */
 export function scheduleEarlyElection(core: RaftCore): void {
-  if (core.role !== 'follower' || core.settings.leaseReads !== undefined) return
+  const { leaseReads, waitsForTimeouts } = core.settings
+  if (core.role !== 'follower' || leaseReads !== undefined || waitsForTimeouts === true) return
   core.becomeFollower(core.term, null)
   core.earlyElectionTicks = Math.floor(core.settings.random() * (core.settings.hintJitterTicksMax + 1))
 }

@@ -326,9 +326,11 @@ export class RaftCore {
 
   /** A round of voting takes milliseconds, so a split vote is retried well before a full election timeout. */
   #resetCampaignTimeout(): void {
-    const { retryTicks, random } = this.settings
+    const { retryTicks, random, waitsForTimeouts } = this.settings
     this.electionElapsed = 0
     this.earlyElectionTicks = noTicks
+    // In etcd, a pre-candidate keeps the timeout that it drew as a follower, and a candidate has just drawn a new one.
+    if (waitsForTimeouts === true) return
     this.timeoutTicks = retryTicks + Math.floor(random() * 2 * retryTicks)
   }
 

@@ -4,6 +4,9 @@
 // With lease reads (lib/store/raft/config.ts), a member that has heard from its leader votes for no other member during
 // one election timeout. The same holds after a start, because its previous incarnation may have heard from a leader.
 // This file releases the member from that lease when the leader is known to be gone.
+//
+// With etcd's timing, a leader's death starts no election, and a member that restarts in a running cluster only
+// shortens its first timeout, as etcd does.
 
 import {
   ask,
@@ -16,7 +19,7 @@ import {
   sleep
 } from '../../../runtime/actor/index.js'
 import type { Raft } from '../../raft/index.js'
-import { hasPreVote, type MemberConfig } from '../config.js'
+import { electionTicksOf, hasEtcdTiming, hasLeaseReads, hasPreVote, type MemberConfig } from '../config.js'
 import type { ContextFor, MemberContext, MemberRef, ReadonlyContext, ResultFor } from '../context.js'
 import { LeadershipHistory, recordHandOver } from './leadership-history.js'
 import type { RaftView } from './read-only-raft-interface.js'
@@ -29,7 +32,7 @@ interface SupervisorProtocol {
 
 interface Dependencies {
   readonly config: MemberConfig
-  readonly raft: RaftView & Pick<Raft, 'campaign' | 'peerDown' | 'releaseLease' | 'transferLeadership'>
+  readonly raft: RaftView & Pick<Raft, 'campaign' | 'peerDown' | 'releaseLease' | 'tick' | 'transferLeadership'>
   readonly ticker: Pick<Ticker, 'catchUp'>
 }
 
@@ -43,6 +46,12 @@ const firstElectionRetryMs = 5
 const probeTimeoutMs = 200
 /** etcd waits for as long as its request timeout. */
 const handOverTimeoutMs = 7_000
+/** A restarted etcd looks for its peers at this interval, and for this long (adjustTicks in etcdserver/server.go). */
+const peerSearchIntervalMs = 50
+const peerSearchMs = 5_000
+/** Once it has found this many peers, it skips all but this many ticks of the shortest election timeout. */
+const peersToSkipTicks = 2
+const unskippedTicks = 2
 const deadActorCodes = new Set(['unreachable', 'down'])
 const transferTimeoutMessage = 'etcdserver: request timed out, leader transfer took too long'
 
@@ -75,10 +84,10 @@ export class Elections {
     const wasLeader = raft.leader === peer
     ticker.catchUp(ctx)
     raft.peerDown(peer)
-    if (!wasLeader) return
+    if (!wasLeader || hasEtcdTiming(config)) return
     this.history.handleLeaderExit(ctx)
     // Clusters normally use lease reads. Raft then schedules no early election, so only our timer starts one.
-    if (config.leaseReads === true) ctx.run(this.#scheduleCampaignIfGone(ctx, peer))
+    if (hasLeaseReads(config)) ctx.run(this.#scheduleCampaignIfGone(ctx, peer))
     else this.#scheduleCampaign(ctx)
   }
 
@@ -108,17 +117,12 @@ export class Elections {
     if (this.#deps.raft.leader === null) this.campaign(ctx)
   }
 
-  /**
-   * No leader holds a lease when the whole cluster has just started. That is the case if the supervisors have restarted
-   * neither this member nor its machine.
-   */
+  /** No leader holds a lease when the whole cluster has just started. */
   *releaseLeaseOnClusterStart(ctx: ReadonlyContext): Flow<void> {
     const { config, raft } = this.#deps
-    if (config.supervisor === undefined || !raft.isInLease) return
+    if (!raft.isInLease) return
     const { term } = raft
-    const machine = `root/${machineOf(ctx.self)}`
-    if ((yield* isFirstIncarnation(machine, ctx.self)) && (yield* isFirstIncarnation(config.supervisor, machine)))
-      raft.releaseLease(term)
+    if (yield* isClusterStart(ctx, config)) raft.releaseLease(term)
   }
 
   /**
@@ -126,9 +130,12 @@ export class Elections {
    */
   *campaignAtStart(ctx: ReadonlyContext): Flow<void> {
     const { config, raft } = this.#deps
+    const mayFindLeader = raft.term > 0 && raft.membership.voters.length > 1
+    if (mayFindLeader && hasEtcdTiming(config) && !(yield* isClusterStart(ctx, config)))
+      return yield* this.#shortenFirstTimeout(ctx)
     if (config.members[0] !== ctx.self) return
     // Without a pre-vote, the campaign of a restarted member would depose a leader that it has not heard from yet.
-    if (!hasPreVote(config) && raft.term > 0 && raft.membership.voters.length > 1) return
+    if (mayFindLeader && !hasPreVote(config)) return
     const untilMs = ctx.nowMs + firstElectionMs
     for (const peer of config.members.slice(1)) {
       while (raft.leader === null && ctx.nowMs < untilMs) {
@@ -139,6 +146,20 @@ export class Elections {
       if (config.members.length <= 3) break // This member and one peer are a majority.
     }
     if (raft.leader === null && ctx.nowMs < untilMs) this.campaign(ctx)
+  }
+
+  /** Does what etcd's --initial-election-tick-advance does, which is on by default. */
+  *#shortenFirstTimeout(ctx: ReadonlyContext): Flow<void> {
+    const { config, raft, ticker } = this.#deps
+    const untilMs = ctx.nowMs + peerSearchMs
+    const peers = raft.membership.voters.filter(voter => voter !== ctx.self)
+    do {
+      yield* sleep('monotonic', peerSearchIntervalMs)
+      if (raft.leader !== null || ctx.nowMs > untilMs) return
+    } while ((yield* countRunning(peers)) < peersToSkipTicks)
+    if (raft.leader !== null) return
+    ticker.catchUp(ctx)
+    for (let tick = unskippedTicks; tick < electionTicksOf(config); tick++) raft.tick()
   }
 
   transferLeadership(ctx: ContextFor<'transferLeadership'>, to: string): ResultFor<'transferLeadership'> {
@@ -188,6 +209,22 @@ export class Elections {
     else if (isStillLeader) ctx.reply(reply, reject('transfer timeout', transferTimeoutMessage))
     else ctx.reply(reply, failIndefinitely('transfer timeout', transferTimeoutMessage))
   }
+}
+
+function* countRunning(members: readonly string[]): Flow<number> {
+  let count = 0
+  for (const member of members) {
+    const reply = yield* ask(member as MemberRef, probeTimeoutMs, 'currentTerm')
+    if (reply.ok) count++
+  }
+  return count
+}
+
+/** The whole cluster has just started if the supervisors have restarted neither this member nor its machine. */
+function* isClusterStart(ctx: ReadonlyContext, { supervisor }: MemberConfig): Flow<boolean> {
+  if (supervisor === undefined) return false
+  const machine = `root/${machineOf(ctx.self)}`
+  return (yield* isFirstIncarnation(machine, ctx.self)) && (yield* isFirstIncarnation(supervisor, machine))
 }
 
 function* isFirstIncarnation(supervisor: string, address: string): Flow<boolean> {
