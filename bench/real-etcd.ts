@@ -15,10 +15,10 @@ const pollMs = 100
 
 export class RealEtcd {
   readonly endpoints: readonly string[]
-  readonly #children: readonly ChildProcess[]
+  readonly #children: ChildProcess[]
   readonly #dataDir: string
 
-  private constructor(endpoints: readonly string[], children: readonly ChildProcess[], dataDir: string) {
+  private constructor(endpoints: readonly string[], children: ChildProcess[], dataDir: string) {
     this.endpoints = endpoints
     this.#children = children
     this.#dataDir = dataDir
@@ -80,10 +80,20 @@ export class RealEtcd {
     return this.#children.reduce((sum, { pid }) => sum + processCpuMs(pid as number), 0)
   }
 
+  kill(index: number): void {
+    this.#children[index]?.kill('SIGKILL')
+  }
+
+  /** Starts a killed member again, on its data. */
+  restart(index: number): void {
+    const { spawnfile, spawnargs } = this.#children[index] as ChildProcess
+    this.#children[index] = spawn(spawnfile, spawnargs.slice(1), { stdio: 'ignore' })
+  }
+
   async stop(): Promise<void> {
     await Promise.all(
       this.#children.map(async child => {
-        if (child.exitCode !== null) return
+        if (child.exitCode !== null || child.signalCode !== null) return
         const ended = new Promise(resolve => child.once('exit', resolve))
         child.kill('SIGKILL')
         await ended

@@ -7,6 +7,7 @@ import * as path from 'node:path'
 import { Chaos } from '../lib/faults/threads/index.js'
 import { ClusterRuntime } from '../lib/hosts/threads/index.js'
 import { machineOf, type Ref } from '../lib/runtime/actor/index.js'
+import type { MemberConfig } from '../lib/store/member/index.js'
 import type { LoadProtocol, StoreLoadArgs } from './store-load.js'
 
 export const storeMembers = ['control-0/store', 'control-1/store', 'control-2/store']
@@ -18,7 +19,9 @@ export interface StoreRuntime {
   readonly stop: () => Promise<void>
 }
 
-export async function startStore(): Promise<StoreRuntime> {
+type Timing = Pick<MemberConfig, 'heartbeatIntervalMs' | 'electionTimeoutMs'>
+
+export async function startStore(timing: Timing = {}): Promise<StoreRuntime> {
   const dataDir = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-'))
   const bundle = new URL('../bundle/', import.meta.url)
   const runtime = await ClusterRuntime.start({
@@ -32,7 +35,7 @@ export async function startStore(): Promise<StoreRuntime> {
     fs.rmSync(dataDir, { recursive: true, force: true })
   }
   try {
-    for (const member of storeMembers) await startMember(runtime, member)
+    for (const member of storeMembers) await startMember(runtime, member, timing)
     const args: StoreLoadArgs = { members: storeMembers }
     await runtime.startActor(loadGenerator, 'load', args, loadGenerator)
   } catch (error) {
@@ -48,5 +51,10 @@ export async function startStore(): Promise<StoreRuntime> {
   return { runtime, chaos, stop }
 }
 
-export const startMember = (runtime: ClusterRuntime, member: string): Promise<void> =>
-  runtime.startActor(member, 'store', { clusterId: 'bench', members: storeMembers, leaseReads: true }, member)
+export const startMember = (runtime: ClusterRuntime, member: string, timing: Timing = {}): Promise<void> =>
+  runtime.startActor(
+    member,
+    'store',
+    { clusterId: 'bench', members: storeMembers, leaseReads: true, ...timing },
+    member
+  )
