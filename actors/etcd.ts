@@ -13,7 +13,6 @@ import {
   type EtcdTimer,
   Gateway,
   indexOfMachine,
-  leaderlessTimeoutMs,
   requestBytesMax,
   requestOverheadBytes
 } from '../lib/store/etcd/index.js'
@@ -21,6 +20,8 @@ import type { StoreMemberProtocol } from '../lib/store/member/index.js'
 
 export interface EtcdArgs {
   readonly cluster: string
+  /** This is set only if the store has etcd's timing. */
+  readonly electionTimeoutMs?: number
   readonly listen: {
     readonly address: string
     /** The gateway on machine `control-N` listens on `firstPort + N`. */
@@ -78,6 +79,7 @@ function* start(ctx: EtcdContext, state: EtcdState, args: EtcdArgs): Flow<void> 
     store: `${machineOf(ctx.self)}/store` as string as Ref<StoreMemberProtocol>,
     cluster: args.cluster,
     descriptor,
+    electionTimeoutMs: args.electionTimeoutMs,
     clientUrlsOf: address => [`${scheme}://${args.listen.address}:${portOf(address, args)}`]
   })
   state.gateway = gateway
@@ -147,7 +149,7 @@ function* watchMemberStatus(ctx: EtcdContext, gateway: Gateway): Flow<void> {
 
 function updateLeader(ctx: EtcdContext, gateway: Gateway, term: number, leader: string | null): void {
   if (leader !== null) ctx.cancel('leader')
-  else if (gateway.leader !== null) ctx.timer('leader', 'monotonic', leaderlessTimeoutMs)
+  else if (gateway.leader !== null) ctx.timer('leader', 'monotonic', gateway.leaderlessTimeoutMs)
   gateway.term = term
   gateway.leader = leader
 }

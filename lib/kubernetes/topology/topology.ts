@@ -219,10 +219,14 @@ const storeArgs = (config: ClusterConfig, environment: ClusterEnvironment) => ({
 })
 
 /** All etcd API actors get the same arguments. Each derives its store member and port from its machine's name. */
-const etcdArgs = ({ etcdPort, etcdInsecure }: ClusterConfig, { clusterId, tls }: ClusterEnvironment) => ({
-  cluster: clusterId,
-  listen: { address: '127.0.0.1', firstPort: etcdPort, ...(etcdInsecure ? {} : { tls }) }
-})
+function etcdArgs(config: ClusterConfig, { clusterId, tls }: ClusterEnvironment) {
+  const timing = storeTimingOf(config)
+  return {
+    cluster: clusterId,
+    ...(timing !== undefined && { electionTimeoutMs: timing.electionTimeoutMs }),
+    listen: { address: '127.0.0.1', firstPort: config.etcdPort, ...(config.etcdInsecure ? {} : { tls }) }
+  }
+}
 
 /**
  * Whether other kabuki processes may join this cluster. That needs an external etcd, and Services that are not on this

@@ -34,7 +34,12 @@ import {
   type ProtobufDescriptor,
   WireFormatError
 } from '../../runtime/protobuf/index.js'
-import type { StoreMemberProtocol, StoreStatus } from '../member/index.js'
+import {
+  etcdElectionTimeoutMsDefault,
+  requestTimeoutMsOf,
+  type StoreMemberProtocol,
+  type StoreStatus
+} from '../member/index.js'
 import type { StoreWatch, StoreWatchBatch } from '../storage/index.js'
 import { callerOf } from './caller-identity.js'
 import { clusterIdOf, memberIdOf } from './cluster-and-member-ids.js'
@@ -60,12 +65,12 @@ export interface GatewayOptions {
   readonly store: MemberRef
   readonly cluster: string
   readonly descriptor: ProtobufDescriptor
+  /** etcd's --election-timeout, from which the timeouts of requests and streams follow. */
+  readonly electionTimeoutMs: number | undefined
   /** Returns the client URLs of a member's gateway, or an empty array if it has none. */
   readonly clientUrlsOf: (address: string) => readonly string[]
 }
 
-/** This matches etcd, which allows five seconds plus twice its election timeout of one second. */
-export const requestTimeoutMs = 7_000
 export const requestBytesMax = 1_572_864 // The default of etcd's --max-request-bytes.
 /**
  * As in etcd, the transport accepts this much more than `requestBytesMax`, so that the error can name the limit that
@@ -75,8 +80,8 @@ export const requestOverheadBytes = 512 << 10
 const retryMs = 20
 const deliverySlackMs = 10_000 // Extra time that lets the gRPC server's own delivery timeout expire first.
 const streamWindow = 16 // The number of batches that the store may send ahead of a slow client.
-/** After this long without a leader, streams that require one are closed. etcd waits for three election timeouts. */
-export const leaderlessTimeoutMs = 3_000
+/** After this many election timeouts without a leader, etcd closes the streams that require one. */
+const leaderlessElectionsMax = 3
 const writeMethods = new Set(['Put', 'DeleteRange', 'Txn', 'LeaseGrant'])
 
 /**
@@ -104,6 +109,7 @@ export class Gateway {
   readonly port: Ref<GrpcProtocol>
   readonly groups: WatchGroups
   readonly responseLimiter: ResponseLimiter
+  readonly leaderlessTimeoutMs: number
   term = 0
   leader: string | null = null
   isLearner = false
@@ -112,6 +118,7 @@ export class Gateway {
    * that require one give up.
    */
   isMemberDown = true
+  readonly #requestTimeoutMs: number
   readonly #methods = new Map<string, Method>()
   readonly #streams = new Map<
     number,
@@ -120,7 +127,9 @@ export class Gateway {
   #revision = 0
 
   constructor(ctx: EtcdContext, options: GatewayOptions) {
-    const { store, cluster, descriptor } = options
+    const { store, cluster, descriptor, electionTimeoutMs = etcdElectionTimeoutMsDefault } = options
+    this.#requestTimeoutMs = requestTimeoutMsOf(electionTimeoutMs)
+    this.leaderlessTimeoutMs = leaderlessElectionsMax * electionTimeoutMs
     this.ctx = ctx
     this.options = options
     this.codec = new ProtobufCodec(descriptor, { isKey: isKeyField, emptyKey })
@@ -228,7 +237,7 @@ export class Gateway {
     type: K,
     ...body: MessageBody<StoreMemberProtocol, K>
   ): Flow<Outcome<Reply<StoreMemberProtocol, K>>> {
-    const deadlineMs = this.ctx.nowMs + Math.min(requestTimeoutMs, call.timeoutMs)
+    const deadlineMs = this.ctx.nowMs + Math.min(this.#requestTimeoutMs, call.timeoutMs)
     const canRetry = kind === 'read' ? isRetryableRead : isRetryable
     const request = [{ ...(body[0] as object | undefined), caller: callerOf(call) }] as unknown as MessageBody<
       StoreMemberProtocol,
@@ -243,11 +252,11 @@ export class Gateway {
   }
 
   *openWatch(watch: StoreWatch): Flow<Outcome<Source<StoreWatchBatch>>> {
-    return yield* open(this.store, requestTimeoutMs, 'watch', watch, streamWindow)
+    return yield* open(this.store, this.#requestTimeoutMs, 'watch', watch, streamWindow)
   }
 
   *status(): Flow<Outcome<StoreStatus>> {
-    return yield* ask(this.store, requestTimeoutMs, 'status')
+    return yield* ask(this.store, this.#requestTimeoutMs, 'status')
   }
 
   frame(message: string, value: object): Uint8Array {

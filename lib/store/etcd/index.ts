@@ -6,7 +6,6 @@ export {
   type EtcdProtocol,
   type EtcdTimer,
   Gateway,
-  leaderlessTimeoutMs,
   requestBytesMax,
   requestOverheadBytes
 } from './gateway.js'

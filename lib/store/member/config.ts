@@ -74,6 +74,8 @@ const progressEveryMsDefault = 10 * 60_000
 const corruptionCheckEveryMsDefault = 10 * 60_000
 /** With ticks of 10 ms and heartbeats as frequent as etcd's, an idle store would use a quarter of a core. */
 const tickMsDefault = 50
+export const etcdElectionTimeoutMsDefault = 1_000
+const requestTimeoutMsBase = 5_000
 
 /**
  * These replace the Raft library's defaults, which assume ticks of 10 ms. The election timeout spans two heartbeats.
@@ -128,6 +130,14 @@ export function electionTimeoutMsOf(config: MemberConfig): number {
   const { electionTicks, electionJitterTicks } = { ...raftLimitsOf(config), ...config.raft }
   return (electionTicks + electionJitterTicks) * tickMsOf(config)
 }
+
+/** etcd derives several limits from --election-timeout. With the store's own timing, they keep etcd's defaults. */
+export const etcdElectionTimeoutMsOf = (config: MemberConfig): number =>
+  hasEtcdTiming(config) ? electionTicksOf(config) * tickMsOf(config) : etcdElectionTimeoutMsDefault
+
+/** How long etcd lets a request wait, which allows for an election (ReqTimeout in server/config/config.go). */
+export const requestTimeoutMsOf = (etcdElectionTimeoutMs: number): number =>
+  requestTimeoutMsBase + 2 * etcdElectionTimeoutMs
 
 export function raftConfigOf(ctx: MemberContext, config: MemberConfig): RaftConfig {
   const raft = {

@@ -47,7 +47,7 @@ export class GatewayFixture {
   leader: string | null = member
   #statusSink: Sink<unknown> | undefined
 
-  constructor(storeHandlers: StoreHandlers = {}) {
+  constructor(storeHandlers: StoreHandlers = {}, args = {}) {
     const on: AnyActor['on'] = {
       listen: (_ctx: unknown, _state: unknown, options: unknown) => {
         this.listened = options
@@ -78,7 +78,11 @@ export class GatewayFixture {
       resources: portOf('resources', { read: () => new Uint8Array(descriptorBytes) } as never)
     })
     this.startStore(storeHandlers)
-    this.host.start('control-1/etcd', etcd, { cluster: 'c', listen: { address: '127.0.0.1', firstPort: 5000 } })
+    this.host.start('control-1/etcd', etcd, {
+      cluster: 'c',
+      listen: { address: '127.0.0.1', firstPort: 5000 },
+      ...args
+    })
   }
 
   startStore(storeHandlers: StoreHandlers): void {

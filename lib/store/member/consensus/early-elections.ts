@@ -19,7 +19,15 @@ import {
   sleep
 } from '../../../runtime/actor/index.js'
 import type { Raft } from '../../raft/index.js'
-import { electionTicksOf, hasEtcdTiming, hasLeaseReads, hasPreVote, type MemberConfig } from '../config.js'
+import {
+  electionTicksOf,
+  etcdElectionTimeoutMsOf,
+  hasEtcdTiming,
+  hasLeaseReads,
+  hasPreVote,
+  type MemberConfig,
+  requestTimeoutMsOf
+} from '../config.js'
 import type { ContextFor, MemberContext, MemberRef, ReadonlyContext, ResultFor } from '../context.js'
 import { LeadershipHistory, recordHandOver } from './leadership-history.js'
 import type { RaftView } from './read-only-raft-interface.js'
@@ -44,8 +52,6 @@ const firstElectionMs = 300
 const firstElectionRetryMs = 5
 /** A paused actor does not reply. After this time we give up, and leave the decision to the election timeout. */
 const probeTimeoutMs = 200
-/** etcd waits for as long as its request timeout. */
-const handOverTimeoutMs = 7_000
 /** A restarted etcd looks for its peers at this interval, and for this long (adjustTicks in etcdserver/server.go). */
 const peerSearchIntervalMs = 50
 const peerSearchMs = 5_000
@@ -58,12 +64,15 @@ const transferTimeoutMessage = 'etcdserver: request timed out, leader transfer t
 export class Elections {
   readonly history: LeadershipHistory
   readonly #deps: Dependencies
+  /** etcd waits for a transfer as long as for any request. */
+  readonly #handOverTimeoutMs: number
   #earlyCampaignMs = Number.POSITIVE_INFINITY
   /** The leadership transfer for which a client is waiting. */
   #transfer: { readonly to: string; readonly term: number; readonly reply: DeferredReply<object> } | undefined
 
   constructor(deps: Dependencies) {
     this.#deps = deps
+    this.#handOverTimeoutMs = requestTimeoutMsOf(etcdElectionTimeoutMsOf(deps.config))
     this.history = new LeadershipHistory(deps.raft, deps.config)
   }
 
@@ -173,7 +182,7 @@ export class Elections {
     if (!transfer.accepted) return reject('overloaded', transfer.reason)
     const stopping = {
       reason: 'it was stopping',
-      causes: [{ type: 'exit', address: ctx.self, withinMs: handOverTimeoutMs }]
+      causes: [{ type: 'exit', address: ctx.self, withinMs: this.#handOverTimeoutMs }]
     } as const
     recordHandOver(ctx, to, ctx.from === ctx.self ? stopping : { reason: 'a client had asked for that', causes: [] })
     this.#transfer = { to, term: raft.term, reply: ctx.defer() }
@@ -193,7 +202,7 @@ export class Elections {
     const [successor] = voters.sort((a, b) => silenceOf(a) - silenceOf(b) || b.match - a.match)
     if (successor === undefined) return
     ctx.log('hands over', { to: successor.id, reason: 'it is stopping' })
-    yield* ask(ctx.self, handOverTimeoutMs, 'transferLeadership', { to: successor.id })
+    yield* ask(ctx.self, this.#handOverTimeoutMs, 'transferLeadership', { to: successor.id })
   }
 
   /** Responds to the client of a leadership transfer once the transfer has succeeded or failed. */

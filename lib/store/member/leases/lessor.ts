@@ -9,7 +9,14 @@
 import type { DeferredReply } from '../../../runtime/actor/index.js'
 import { assert } from '../../../runtime/std/index.js'
 import { type CommandResult, LeaseClock } from '../../mvcc/index.js'
-import { electionTimeoutMsOf, type MemberConfig } from '../config.js'
+import {
+  electionTicksOf,
+  electionTimeoutMsOf,
+  etcdElectionTimeoutMsOf,
+  hasEtcdTiming,
+  type MemberConfig,
+  tickMsOf
+} from '../config.js'
 import type { Proposals, ResponseBuilder } from '../consensus/proposals.js'
 import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type { MemberContext, ReadonlyContext, ResponseTo } from '../context.js'
@@ -37,6 +44,14 @@ const checkpointEveryMsDefault = 5 * 60_000
 /** etcd has this minimum TTL with its default election timeout of one second. */
 const ttlSecondsMinDefault = 2
 
+/** etcd's minimum is one and a half election timeouts in whole ticks, rounded up to seconds. */
+function ttlSecondsMinOf(config: MemberConfig): number {
+  if (!hasEtcdTiming(config))
+    return Math.max(ttlSecondsMinDefault, Math.ceil((1.5 * electionTimeoutMsOf(config)) / 1000))
+  const ticks = Math.floor(1.5 * electionTicksOf(config))
+  return Math.ceil((ticks * tickMsOf(config)) / 1000)
+}
+
 export class Lessor {
   /** A shorter TTL is raised to this value, so that every lease outlasts an election (etcd's minLeaseTTL). */
   readonly ttlSecondsMin: number
@@ -50,8 +65,9 @@ export class Lessor {
 
   constructor(deps: Dependencies) {
     this.#deps = deps
-    this.#extensionMs = electionTimeoutMsOf(deps.config)
-    this.ttlSecondsMin = Math.max(ttlSecondsMinDefault, Math.ceil((1.5 * this.#extensionMs) / 1000))
+    const { config } = deps
+    this.#extensionMs = hasEtcdTiming(config) ? etcdElectionTimeoutMsOf(config) : electionTimeoutMsOf(config)
+    this.ttlSecondsMin = ttlSecondsMinOf(config)
   }
 
   /** Whether this member is the leader and has taken over the deadlines. */
