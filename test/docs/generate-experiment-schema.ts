@@ -4,7 +4,7 @@
 // It uses draft 7, which the YAML and JSON language servers support.
 
 import { camelCase, catalogue, faultOptionsOf, targetParametersOf } from '../../lib/faults/index.js'
-import { clusterOptions } from '../../lib/tools/chaos/experiment/cluster-options.js'
+import { clusterOptions, durationRangesMs } from '../../lib/tools/chaos/experiment/cluster-options.js'
 import { assertionsMax, probesMax, stepsMax } from '../../lib/tools/chaos/experiment/experiment.js'
 import { tolerableAnomalies } from '../../lib/tools/chaos/experiment/workload/checks/anomalies.js'
 import { clientsMax } from '../../lib/tools/chaos/experiment/workload/workload-parser.js'
@@ -225,7 +225,7 @@ const fileFields = {
   seed: integer(0, 2 ** 32 - 1),
   cluster: described(
     'Options of startCluster.',
-    object({ ...mapValues(clusterOptions, clusterOptionSchema), nodeGrace: ref('duration') })
+    object({ ...mapValues(clusterOptions, clusterOptionSchema), ...mapValues(durationRangesMs, () => ref('duration')) })
   ),
   manifests: described('Inline objects, or paths relative to this file.', ref('manifests')),
   readyWithin: described('How long the manifests may take to become healthy. Default: 1m.', ref('duration')),

@@ -37,6 +37,19 @@ t.test('values that etcd rejects are rejected', async t => {
   await t.rejects(timingOf({ flags: ['--pre-vote=maybe'] }), /--pre-vote/)
 })
 
+t.test("an experiment's cluster accepts durations with a unit", async t => {
+  const clusterOf = (fields: string) =>
+    readSubmittedExperiment({ text: `cluster: { ${fields} }\nsteps: [{ wait: 1s }]` }).cluster
+  t.strictSame(clusterOf('electionTimeout: 1s, heartbeatInterval: 50ms, nodeGrace: 5s'), {
+    electionTimeoutMs: 1000,
+    heartbeatIntervalMs: 50,
+    nodeGraceMs: 5000
+  })
+  t.throws(() => clusterOf('electionTimeout: 400ms'), /cluster.electionTimeout: .*at least 5 times/)
+  t.throws(() => clusterOf('electionTimeout: 51s'), /must be from 50ms to 50s/)
+  t.throws(() => clusterOf('electionTimeout: 1s, electionTimeoutMs: 1000'), /is the same as electionTimeoutMs/)
+})
+
 t.test('without pre-vote, the first member does not campaign as soon as it restarts', async t => {
   const config = { raft: { preVote: false } }
   const hasCampaigned = (disk: FakeDisk, incarnation: number): boolean => {

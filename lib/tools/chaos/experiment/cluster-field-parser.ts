@@ -4,7 +4,7 @@
 import { parseVersion } from '../../../kubernetes/feature-gates/index.js'
 import { type ConfigReader, isMap } from '../../../kubernetes/object/index.js'
 import { leaderElectionError, storeTimingError } from '../../../kubernetes/topology/index.js'
-import { type ClusterOption, type ClusterOptionName, clusterOptions } from './cluster-options.js'
+import { type ClusterOption, type ClusterOptionName, clusterOptions, durationRangesMs } from './cluster-options.js'
 import { type Experiment, type ExperimentClusterConfig, ExperimentError, formatProblemAt } from './experiment.js'
 import { readDuration } from './value-parsers.js'
 
@@ -20,26 +20,39 @@ const plainTypes = {
 
 export function readCluster(fields: ConfigReader): ExperimentClusterConfig {
   const specified = Object.entries(clusterOptions).filter(([name]) => fields.has(name))
-  const config: ExperimentClusterConfig = Object.fromEntries(
-    specified.map(([name, option]) => [name, readValue(fields, name, option)])
-  )
+  const config: ExperimentClusterConfig = Object.fromEntries([
+    ...specified.map(([name, option]) => [name, readValue(fields, name, option)]),
+    ...readDurationOptions(fields)
+  ])
   if (config.zones?.every(zone => isText(zone) && /^[a-z0-9]([\w.-]{0,61}[a-z0-9])?$/i.test(zone)) === false)
     fields.fault('zones', 'must be names of letters and digits')
   if (Number(config.stores) % 2 === 0) fields.fault('stores', 'must be an odd number')
   const timingError = storeTimingError(config)
   if (timingError !== undefined)
-    fields.fault(fields.has('electionTimeoutMs') ? 'electionTimeoutMs' : 'heartbeatIntervalMs', timingError)
-  const nodeGraceMs = readDuration(fields, 'nodeGrace', clusterOptions.nodeGraceMs.type.min)
-  if (nodeGraceMs !== undefined && config.nodeGraceMs !== undefined)
-    fields.fault('nodeGrace', 'is the same as nodeGraceMs: remove one')
+    fields.fault(findWrittenName(fields, 'electionTimeout', 'heartbeatInterval'), timingError)
   const electionError = leaderElectionError(config)
   if (electionError !== undefined)
-    fields.fault(
-      fields.has('leaderElectLeaseDurationMs') ? 'leaderElectLeaseDurationMs' : 'leaderElectRenewDeadlineMs',
-      electionError
-    )
+    fields.fault(findWrittenName(fields, 'leaderElectLeaseDuration', 'leaderElectRenewDeadline'), electionError)
   fields.end('is not an option of startCluster: see docs/reference/start-cluster.md')
-  return { ...config, ...(nodeGraceMs !== undefined && { nodeGraceMs }) }
+  return config
+}
+
+/** Reads the durations that are written with a unit, and returns them under the names of their options. */
+function readDurationOptions(fields: ConfigReader): [option: string, ms: number][] {
+  const entries: [string, number][] = []
+  for (const [name, { min, max }] of Object.entries(durationRangesMs)) {
+    const ms = readDuration(fields, name, min, max)
+    if (ms === undefined) continue
+    if (fields.has(`${name}Ms`)) fields.fault(name, `is the same as ${name}Ms: remove one`)
+    if (!Number.isInteger(ms)) fields.fault(name, 'must be a whole number of milliseconds')
+    entries.push([`${name}Ms`, ms])
+  }
+  return entries
+}
+
+/** Returns the first of two durations that the experiment sets, under the name that it uses. */
+function findWrittenName(fields: ConfigReader, first: string, second: string): string {
+  return [first, `${first}Ms`, second].find(name => fields.has(name)) ?? `${second}Ms`
 }
 
 function readValue(fields: ConfigReader, name: string, { type }: ClusterOption): unknown {

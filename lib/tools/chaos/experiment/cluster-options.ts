@@ -110,3 +110,10 @@ export const clusterOptions = {
 } as const satisfies Readonly<Record<string, ClusterOption>>
 
 export type ClusterOptionName = keyof typeof clusterOptions
+
+/** Every option in milliseconds can also be written with a unit, under its name without `Ms`. */
+export const durationRangesMs: Readonly<Record<string, Range>> = Object.fromEntries(
+  Object.entries(clusterOptions)
+    .filter(([name]) => name.endsWith('Ms'))
+    .map(([name, { type }]) => [name.replace(/Ms$/, ''), type as Range])
+)

@@ -13,13 +13,14 @@ function readRawValue(fields: ConfigReader, name: string): unknown {
   return fields.raw(name)
 }
 
-export function readDuration(fields: ConfigReader, name: string, msMin = 0): number | undefined {
+export function readDuration(fields: ConfigReader, name: string, msMin = 0, msMax = durationMsMax): number | undefined {
   const value = readRawValue(fields, name)
   if (value === undefined) return undefined
+  const limitMs = Math.min(msMax, durationMsMax)
   const ms = typeof value === 'string' || value === 0 ? parseDuration(String(value)) : undefined
   if (ms === undefined) fields.fault(name, 'must be a duration with its unit, such as 500ms, 10s or 1m30s')
-  else if (ms < msMin || ms > durationMsMax)
-    fields.fault(name, `must be from ${formatDuration(msMin)} to ${formatDuration(durationMsMax)}`)
+  else if (ms < msMin || ms > limitMs)
+    fields.fault(name, `must be from ${formatDuration(msMin)} to ${formatDuration(limitMs)}`)
   return ms
 }
 
