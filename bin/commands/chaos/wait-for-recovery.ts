@@ -5,7 +5,13 @@ import type { Fault, FaultList, Injected } from '../../../lib/faults/index.js'
 import type { FirstWrite } from '../../../lib/hosts/threads/index.js'
 import { type FaultImpact, isSettled } from '../../../lib/observability/history/story/index.js'
 import { lagMsMax } from '../../../lib/tools/dashboard/stream/index.js'
-import { FaultReportLines, faultReportJson, milestoneLines, verdictLines } from '../../format/fault-report.js'
+import {
+  electionNoteLines,
+  FaultReportLines,
+  faultReportJson,
+  milestoneLines,
+  verdictLines
+} from '../../format/fault-report.js'
 import { Interruption } from '../../interrupt-signals.js'
 import { wrapOnTerminal } from '../../output.js'
 import { type CommandOptions, callCluster, printResult } from '../control-client.js'
@@ -52,9 +58,8 @@ export async function injectAndWait(
       const isLast = isSettled(report) || signal.aborted || isTimeUp
       printLines([...lines.next(report, isLast), ...follower.lagLines(isLast)])
       if (!isLast) continue
-      const text = [...milestoneLines(report), ...verdictLines(report, report.isInForce ? [injected.id] : [])].join(
-        '\n'
-      )
+      const verdict = verdictLines(report, report.isInForce ? [injected.id] : [])
+      const text = [...milestoneLines(report), ...verdict, ...electionNoteLines(report)].join('\n')
       printResult(
         options,
         { ...injected, ...faultReportJson(report), isInForce: report.isInForce, lagMs: follower.lagMs ?? null },

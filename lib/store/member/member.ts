@@ -117,6 +117,6 @@ export function createMember(
     diskMonitor: new DiskMonitor({ raft, ticker, reserve, inbox }),
     compactor: new Compactor({ config, raft, stateMachine, quota, proposals }),
     corruptionChecker: new CorruptionChecker({ raft, stateMachine, proposals }),
-    status: new StatusReporter({ raft, stateMachine, alarms })
+    status: new StatusReporter({ config, raft, stateMachine, alarms })
   }
 }

@@ -3,6 +3,7 @@
 
 import { reject, type Sink } from '../../../runtime/actor/index.js'
 import type { Membership } from '../../raft/index.js'
+import type { MemberConfig } from '../config.js'
 import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type { ContextFor, MemberContext, ReadonlyContext, ResultFor } from '../context.js'
 import type { LeadershipStatus, StoreStatus } from '../protocol.js'
@@ -18,6 +19,7 @@ interface PublishedStatus extends LeadershipStatus {
 }
 
 interface Dependencies {
+  readonly config: MemberConfig
   readonly raft: RaftView
   readonly stateMachine: StateMachineView
   readonly alarms: Pick<AlarmService, 'listKnown' | 'formatOwn'>
@@ -112,7 +114,8 @@ export class StatusReporter {
   }
 
   #publish(ctx: MemberContext, alarms: string): void {
-    const { raft, stateMachine } = this.#deps
+    const { config, raft, stateMachine } = this.#deps
+    const { electionTimeoutMs } = config
     const { term, leader, membership, lastIndex: logIndex, commit: commitIndex } = raft
     const { appliedIndex } = stateMachine
     const isLearner = !raft.isVoter
@@ -128,6 +131,7 @@ export class StatusReporter {
       commitIndex,
       appliedIndex,
       ...voters,
+      ...(electionTimeoutMs !== undefined && { electionTimeoutMs }),
       ...(alarms === '' ? {} : { alarms })
     })
   }

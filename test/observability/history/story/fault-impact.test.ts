@@ -1,7 +1,13 @@
 // Tests the four milestones in a fault's impact report, and the text for milestones that are never reached.
 
 import t from 'tap'
-import { FaultReportLines, faultReportJson, milestoneLines, verdictLines } from '../../../../bin/format/fault-report.js'
+import {
+  electionNoteLines,
+  FaultReportLines,
+  faultReportJson,
+  milestoneLines,
+  verdictLines
+} from '../../../../bin/format/fault-report.js'
 import { type FaultImpact, FaultImpactTracker, isSettled } from '../../../../lib/observability/history/story/index.js'
 import type { ActionRecord, TraceRecord } from '../../../../lib/runtime/trace/index.js'
 
@@ -84,6 +90,17 @@ const reportLines = (impact: FaultImpact, activeFaults: string[] = []): string[]
   ...milestoneLines(impact),
   ...verdictLines(impact, activeFaults)
 ]
+
+t.test("the report says that etcd is slower only after an election with the store's own timing", async t => {
+  t.match(electionNoteLines(impactOf(election)).join('\n'), /etcd is slower.*--election-timeout 1000/s)
+  const withEtcdTiming = election.map((record: any) => ({
+    ...record,
+    facts: { ...record.facts, electionTimeoutMs: 1000 }
+  }))
+  t.strictSame(electionNoteLines(impactOf(withEtcdTiming)), [])
+  t.strictSame(electionNoteLines(impactOf(election, faultUs, { ...kill, deed: 'stop' })), [])
+  t.strictSame(electionNoteLines(impactOf([])), [])
+})
 
 t.test(
   'the impact report for a killed leader gives the time to detection, a new leader, the first write and recovery',
