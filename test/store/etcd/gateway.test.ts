@@ -193,6 +193,19 @@ t.test("the store's rejections are mapped to etcd's errors", async t => {
   fixture.host.close()
 })
 
+t.test('a request times out after 5 s and two election timeouts', async t => {
+  const fixture = await new GatewayFixture({ txn: () => reject('no leader', '') }, { electionTimeoutMs: 5_000 }).ready()
+  const call = fixture.call('KV/Put', { key: 'a' })
+  await fixture.until('the first attempt', () => fixture.storeRequests.length > 0)
+  fixture.host.advance(10_000)
+  const attempts = fixture.storeRequests.length
+  await fixture.until('more attempts', () => fixture.storeRequests.length > attempts + 1 || fixture.ended.has(call))
+  t.notOk(fixture.ended.has(call))
+  fixture.host.advance(5_000)
+  t.hasStrict(await fixture.awaitResponse(call), { text: 'etcdserver: request timed out' })
+  fixture.host.close()
+})
+
 t.test('a write is retried while there is no leader, but not if its outcome is unknown', async t => {
   let rejectionsLeft = 3
   let rejection = (): unknown => reject('no leader', '')

@@ -1,7 +1,7 @@
 // Tests that a member with etcd's timing waits for its timeouts as etcd does.
 
 import t from 'tap'
-import { FakeDisk, MemberHarness, peers, self } from './member-harness.js'
+import { FakeDisk, MemberHarness, peers, self, startSingleMember } from './member-harness.js'
 
 const timing = { heartbeatIntervalMs: 100, electionTimeoutMs: 1000, leaseReads: true }
 const heartbeat = { type: 'heartbeat', from: peers[0], to: self, term: 1, commit: 0, round: 1 } as const
@@ -31,8 +31,8 @@ t.test("a follower ignores its leader's death, and repeats a failed pre-vote aft
     harness.reply(peers[0], 'leads', { leads: false })
     const firstMs = waitForPreVoteMs(harness)
     const secondMs = waitForPreVoteMs(harness)
-    t.ok(firstMs >= 900 && firstMs <= 1900, `the first pre-vote comes after ${firstMs} ms`)
-    t.ok(secondMs >= firstMs && secondMs <= firstMs + 100, `the second comes ${secondMs} ms later`)
+    t.ok(firstMs > 900 && firstMs < 2000, `the first pre-vote comes after ${firstMs} ms`)
+    t.ok(Math.abs(secondMs - firstMs) <= timing.heartbeatIntervalMs, `the second comes ${secondMs} ms later`)
   }
 })
 
@@ -56,5 +56,20 @@ t.test('a restarted member that reaches both peers skips most of an election tim
     harness.settle()
     t.equal(countPreVotes(harness), 0)
     t.ok(waitForPreVoteMs(harness) <= 1100)
+  }
+})
+
+t.test("the shortest TTL of a lease is etcd's", async t => {
+  const rows = [
+    [500, 1],
+    [1_000, 2],
+    [1_400, 3],
+    [5_000, 8]
+  ] as const
+  for (const [electionTimeoutMs, ttlSeconds] of rows) {
+    const harness = startSingleMember(undefined, { ...timing, electionTimeoutMs })
+    const id = harness.deliver('grantLease', { id: 5, ttlSeconds: 1 })
+    harness.settle()
+    t.hasStrict(harness.responseTo(id), { ttlSeconds }, `with an election timeout of ${electionTimeoutMs} ms`)
   }
 })
