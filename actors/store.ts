@@ -151,6 +151,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
     if (member === undefined) return
     member.compactor.compactExcess(ctx.clusterMs)
     member.ticker.catchUp(ctx)
+    member.followerLag.observe(ctx)
     member.raftLoop.run(ctx)
 
     // The loop may have applied entries, or ended this member's leadership.

@@ -10,6 +10,7 @@ import { Tokens } from './auth/tokens.js'
 import { hasEtcdTiming, heartbeatTicksOf, type MemberConfig, tickMsOf } from './config.js'
 import { CommitNotifications } from './consensus/commit-notifications.js'
 import { Elections } from './consensus/early-elections.js'
+import { FollowerLag } from './consensus/follower-lag.js'
 import { LinearizableReads } from './consensus/linearizable-reads.js'
 import type { PeerMonitor } from './consensus/peer-monitor.js'
 import { Proposals } from './consensus/proposals.js'
@@ -69,7 +70,8 @@ export function createMember(
   const access = new AccessControl({ stateMachine, tokens })
   const fullDisks = new FullDisks({ raft, reserve })
   const quota = new Quota({ config, raft, stateMachine, proposals })
-  const writes = new Writes({ raft, stateMachine, access, fullDisks, quota, proposals })
+  const followerLag = new FollowerLag({ config, raft, peers })
+  const writes = new Writes({ raft, stateMachine, access, fullDisks, quota, proposals, followerLag })
   const alarms = new AlarmService({ raft, stateMachine, access, reads, writes, reserve, fullDisks, quota })
 
   // These components follow the entries that are applied.
@@ -99,6 +101,7 @@ export function createMember(
     configChanges,
     access,
     fullDisks,
+    followerLag,
     writes,
     alarms,
     watches,

@@ -23,6 +23,7 @@ export {
   type StoreCompare,
   type StoreEvent,
   type StoreKeyValue,
+  type StoreLag,
   type StoreLease,
   type StoreLeaseGrant,
   type StoreOp,

@@ -7,7 +7,8 @@
 // - Objects are encrypted and decrypted here (see encryption/), and large ones are compressed before they are sent
 //   (lib/runtime/std/compressed-value.ts).
 // - If membership can change, the client rediscovers the members after the last one in its list has failed.
-// - The client switches to the leader once a follower has named it.
+// - The client switches to the leader once a follower has named it. While the leader reports that a follower lags, an
+//   API server's client takes turns among the members instead, as upstream's always does (see round-robin.ts).
 // - Once the store is found to have been restored from a backup, every request fails.
 
 import { ask, type Failure, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
@@ -15,6 +16,7 @@ import { packValue } from '../../../runtime/std/index.js'
 import type {
   StoreEvent,
   StoreKeyValue,
+  StoreLag,
   StoreOp,
   StoreOpResult,
   StoreRange,
@@ -26,6 +28,7 @@ import type {
 } from '../../../store/storage/index.js'
 import { errors } from '../../object/index.js'
 import type { EncryptionTransformer } from './encryption/encryption-transformer.js'
+import { RoundRobin, type SendToStore } from './round-robin.js'
 
 /** These failures depend on the request or on the state of the whole store, so trying another member would not help. */
 const nonRetryableCodes = new Set([
@@ -95,6 +98,8 @@ export class StoreClient {
   restored: Failure | undefined
   #currentIndex = 0
   #isDiscovering = false
+  /** This is set while a follower lags. */
+  #roundRobin: RoundRobin | undefined
   readonly #avoidedUntilMs = new Map<StoreRef, number>() // The time until which each member is avoided.
 
   constructor(
@@ -117,7 +122,11 @@ export class StoreClient {
     return this.#stores.length === 1 && this.#find === undefined
   }
 
-  /** The member that receives the next request, which is normally the one that responded last. */
+  get isBalancing(): boolean {
+    return this.#roundRobin !== undefined
+  }
+
+  /** The member that serves watches, and all requests unless they are balanced. It is normally the leader. */
   get current(): StoreRef {
     return this.#stores[this.#currentIndex % this.#stores.length] as StoreRef
   }
@@ -136,6 +145,22 @@ export class StoreClient {
   #switchToLeader(leader: string): void {
     const index = this.#stores.indexOf(leader as StoreRef)
     if (index >= 0 && (this.#avoidedUntilMs.get(leader as StoreRef) ?? 0) <= this.#ctx.nowMs) this.#currentIndex = index
+  }
+
+  #updateBalancing(lag: StoreLag | undefined): void {
+    if (lag === undefined) this.#roundRobin = undefined
+    else this.#roundRobin ??= new RoundRobin(this.#ctx, lag)
+  }
+
+  /** Sends a request to one member. `timeoutMs` applies unless requests are balanced. */
+  *#attempt<T>(key: string, timeoutMs: number, deadlineMs: number, send: SendToStore<T>): Flow<Outcome<T>> {
+    const roundRobin = this.#roundRobin
+    const picked = roundRobin?.pick(this.#stores, key)
+    const store = picked ?? this.current
+    const isBalanced = roundRobin !== undefined && picked !== undefined
+    const outcome = isBalanced ? yield* roundRobin.send(store, key, deadlineMs, send) : yield* send(store, timeoutMs)
+    if (!outcome.ok && !nonRetryableCodes.has(outcome.error.code)) this.failOver(store, outcome.error.code)
+    return outcome
   }
 
   *#rediscoverMembers(find: FindStores): Flow<void> {
@@ -164,7 +189,7 @@ export class StoreClient {
   /** Like `range`, but does not decrypt the values. */
   *rawRange(query: StoreRange, deadlineMs: number): Flow<Outcome<StoreRangeResponse>> {
     const page = query.end === undefined ? query : { ...query, bytesMax: pageBytes }
-    return yield* this.#read(deadlineMs, (store, timeoutMs) => ask(store, timeoutMs, 'range', page))
+    return yield* this.#read(query.key, deadlineMs, (store, timeoutMs) => ask(store, timeoutMs, 'range', page))
   }
 
   *#decryptOrThrow(kvs: readonly StoreKeyValue[], isList: boolean): Flow<readonly StoreKeyValue[]> {
@@ -206,7 +231,7 @@ export class StoreClient {
   }
 
   *revision(deadlineMs: number): Flow<Outcome<{ readonly revision: number }>> {
-    return yield* this.#read(deadlineMs, (store, timeoutMs) => ask(store, timeoutMs, 'revision'))
+    return yield* this.#read('', deadlineMs, (store, timeoutMs) => ask(store, timeoutMs, 'revision'))
   }
 
   /** Decrypts the events of a watch, and drops those that cannot be decrypted. */
@@ -239,13 +264,15 @@ export class StoreClient {
     if (typeof success === 'string') throw errors.internalError(success)
     const { compares, failure, mayUseReserve = false } = txn
     const encrypted: StoreTxn = { compares, success: success.map(packedOp), failure, packed: true, mayUseReserve }
+    const key = keyOf(success[0])
+    const send: SendToStore<StoreTxnResponse> = (store, timeoutMs) => ask(store, timeoutMs, 'txn', encrypted)
     for (let tries = 1; ; tries++) {
-      const store = this.current
       if (this.restored !== undefined) return { outcome: { ok: false, error: this.restored }, uncertain }
       const timeoutMs = repeatable ? this.#attemptTimeoutMs(tries, deadlineMs) : this.#onlyAttemptTimeoutMs(deadlineMs)
-      const outcome = yield* ask(store, timeoutMs, 'txn', encrypted)
+      const outcome = yield* this.#attempt(key, timeoutMs, deadlineMs, send)
       if (outcome.ok) {
-        const { succeeded, revision, leader } = outcome.value
+        const { succeeded, revision, leader, lag } = outcome.value
+        this.#updateBalancing(lag)
         if (leader !== undefined) this.#switchToLeader(leader)
         return {
           outcome: { ok: true, value: { succeeded, revision, results: yield* this.#decryptResults(outcome.value) } },
@@ -254,7 +281,6 @@ export class StoreClient {
       }
       uncertain ||= !outcome.error.definite
       if (nonRetryableCodes.has(outcome.error.code)) return { outcome, uncertain }
-      this.failOver(store, outcome.error.code)
       if (uncertain && !repeatable) return { outcome, uncertain }
       if (!(yield* this.#backOff(tries, deadlineMs))) return { outcome, uncertain }
     }
@@ -270,13 +296,11 @@ export class StoreClient {
     return decryptedResults
   }
 
-  *#read<T>(deadlineMs: number, attempt: (store: StoreRef, timeoutMs: number) => Flow<Outcome<T>>): Flow<Outcome<T>> {
+  *#read<T>(key: string, deadlineMs: number, send: SendToStore<T>): Flow<Outcome<T>> {
     for (let tries = 1; ; tries++) {
-      const store = this.current
       if (this.restored !== undefined) return { ok: false, error: this.restored }
-      const outcome: Outcome<T> = yield* attempt(store, this.#attemptTimeoutMs(tries, deadlineMs))
+      const outcome: Outcome<T> = yield* this.#attempt(key, this.#attemptTimeoutMs(tries, deadlineMs), deadlineMs, send)
       if (outcome.ok || nonRetryableCodes.has(outcome.error.code)) return outcome
-      this.failOver(store, outcome.error.code)
       if (!(yield* this.#backOff(tries, deadlineMs))) return outcome
     }
   }
@@ -311,5 +335,7 @@ function packedOp(op: StoreOp): StoreOp {
   const value = packValue(op.value)
   return value === op.value ? op : { ...op, value }
 }
+
+const keyOf = (op: StoreOp | undefined): string => (op !== undefined && 'key' in op ? op.key : '')
 
 export const formatStoreFailure = ({ code, detail }: Failure): string => (detail === '' ? code : `${code}: ${detail}`)

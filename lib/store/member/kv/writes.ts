@@ -7,6 +7,7 @@ import type { Command, Op, OpResult, RangeOp, Txn } from '../../mvcc/index.js'
 import type { StoreCaller } from '../../storage/index.js'
 import type { AccessControl } from '../auth/access-control.js'
 import { toAuthResponse } from '../auth/responses.js'
+import type { FollowerLag } from '../consensus/follower-lag.js'
 import { forwardToLeader } from '../consensus/forwarding.js'
 import type { Proposals } from '../consensus/proposals.js'
 import type { RaftView } from '../consensus/read-only-raft-interface.js'
@@ -25,6 +26,7 @@ interface Dependencies {
   readonly fullDisks: Pick<FullDisks, 'canCommit'>
   readonly quota: Pick<Quota, 'checkInternalWrite' | 'checkExternalWrite'>
   readonly proposals: Pick<Proposals, 'enqueue' | 'pendingCount'>
+  readonly followerLag: Pick<FollowerLag, 'current'>
 }
 
 const pendingMax = 100_000
@@ -109,12 +111,17 @@ export class Writes {
   #enqueueWithoutFailureBranch({ compares, success, failure }: Txn, reply: DeferredReply<CommandResponse>): void {
     const { stateMachine, proposals } = this.#deps
     proposals.enqueue({ type: 'txn', compares, success, failure: noOps }, reply, (result, revision) => {
-      if (result.type !== 'txn' || result.succeeded) return toCommandResponse(result, revision)
+      if (result.type !== 'txn' || result.succeeded) return this.#addLag(toCommandResponse(result, revision))
       const results = failure.map(
         (op): OpResult => ({ type: 'range', ...stateMachine.mvcc.keyspace.range(op as RangeOp, revision) })
       )
-      return toCommandResponse({ type: 'txn', succeeded: false, results }, revision)
+      return this.#addLag(toCommandResponse({ type: 'txn', succeeded: false, results }, revision))
     })
+  }
+
+  #addLag<V extends object>(response: V): V {
+    const lag = this.#deps.followerLag.current
+    return lag === undefined || response instanceof Rejection ? response : { ...response, lag }
   }
 }
 

@@ -108,11 +108,12 @@ export class CacheReflector {
 
   /**
    * Call this after each batch of messages. All waiters from that batch, and those that arrived during the previous
-   * read, share one read of the store's revision.
+   * read, share one read of the store's revision. While reads are balanced over the members, a batch does not wait for
+   * the previous read, or one slow member would delay them all.
    */
   endBatch(): void {
     if (this.#isReadingRevision || this.#freshnessWaiters.length === 0) return
-    this.#isReadingRevision = true
+    this.#isReadingRevision = !this.#store.isBalancing
     this.#callbacks.run(this.#readStoreRevision())
   }
 
