@@ -1,7 +1,7 @@
 // Lets the leader notice that a follower is slow, paused or cut off, so that it can tell the API servers.
 //
-// A follower lags if it lacks an entry that was committed a sample ago. One that is known to be dead does not count,
-// because it refuses requests and so delays none.
+// A follower lags if it repeatedly lacks an entry that was committed a sample ago. One that is known to be dead does
+// not count, because it refuses requests and so delays none.
 
 import type { StoreLag } from '../../storage/index.js'
 import { etcdElectionTimeoutMsOf, hasEtcdTiming, type MemberConfig, requestTimeoutMsOf } from '../config.js'
@@ -15,8 +15,9 @@ interface Dependencies {
   readonly peers: Pick<PeerMonitor, 'isDead'>
 }
 
-/** A healthy follower is rarely this far behind, even under full load. */
 const sampleIntervalMs = 150
+/** One sample may be due to a garbage collection or a busy machine, in the leader as well as in the follower. */
+const samplesBehindMin = 2
 /** A slow follower catches up between rare writes, so a lag is reported for longer than Leases take to be renewed. */
 const reportMs = 5_000
 
@@ -27,6 +28,7 @@ export class FollowerLag {
   readonly #report: StoreLag
   #sampledMs = Number.NEGATIVE_INFINITY
   #sampledCommit = 0
+  #samplesBehind = 0
   #laggedMs = Number.NEGATIVE_INFINITY
 
   constructor(deps: Dependencies) {
@@ -44,7 +46,9 @@ export class FollowerLag {
   observe({ realMs, nowMs }: Pick<MemberContext, 'realMs' | 'nowMs'>): void {
     if (realMs - this.#sampledMs < sampleIntervalMs) return
     const { raft } = this.#deps
-    if (raft.isLeader && this.#isAnyVoterBehind()) this.#laggedMs = nowMs
+    const isBehind = raft.isLeader && this.#isAnyVoterBehind()
+    this.#samplesBehind = isBehind ? this.#samplesBehind + 1 : 0
+    if (this.#samplesBehind >= samplesBehindMin) this.#laggedMs = nowMs
     this.#sampledMs = realMs
     this.#sampledCommit = raft.isLeader ? raft.commit : 0
     this.current = nowMs - this.#laggedMs < reportMs ? this.#report : undefined
