@@ -25,10 +25,7 @@ export const why: Scenario = {
       } finally {
         load.close()
       }
-      const isFull = await cluster.command('why', 'node/worker-1').then(
-        () => false,
-        ({ message }: Error) => message.includes('the record has no change')
-      )
+      const isFull = (await cluster.command('why', 'node/worker-1')).includes('older than the record')
       if (!isFull) throw new Error('the history still has its first writes, so it is not full')
       const times: number[] = []
       for (let round = 0; round < rounds; round++) {

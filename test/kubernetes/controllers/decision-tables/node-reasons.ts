@@ -53,7 +53,7 @@ t.test('a pod that tolerated the taint of its device for a while is not said to 
 })
 
 t.test('a kubelet explains the condition that it changes, and not one that stays', async t => {
-  const attribute = (conditions, problems) => attributeNodeStatus(node(conditions), problems, problem => [problem])
+  const attribute = (conditions, problems) => attributeNodeStatus(node(conditions), problems, [], problem => [problem])
   t.strictSame(attribute({ DiskPressure: 'True' }, ['MemoryPressure', 'DiskPressure']).causes, ['MemoryPressure'])
   t.equal(attribute({ MemoryPressure: 'True', DiskPressure: 'True' }, ['DiskPressure']).reason, undefined)
   t.equal(attribute({ Ready: 'Unknown' }, []).reason, 'it was running and saw that the node was marked unreachable')
