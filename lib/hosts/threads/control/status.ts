@@ -151,10 +151,13 @@ async function markRemovedMembers(
   )
 }
 
-function leadersOf(actors: readonly ActorLine[]): Record<string, string> {
+/** A paused leader still believes that it leads after another one has taken over. */
+export function leadersOf(actors: readonly ActorLine[]): Record<string, string> {
   const leaders: Record<string, string> = {}
   for (const { actor, address, holder } of actors)
     if (isHeldByOtherMember(holder, address)) leaders[actor] = String(holder).split('_')[0] as string
-  for (const actor of actors) if (actor.role === 'leader' || actor.leader === true) leaders[actor.actor] = actor.address
+  const claimants = actors.filter(({ role, leader }) => role === 'leader' || leader === true)
+  for (const { actor, address } of claimants) leaders[actor] = address
+  for (const { actor, address, state } of claimants) if (state === 'running') leaders[actor] = address
   return leaders
 }
