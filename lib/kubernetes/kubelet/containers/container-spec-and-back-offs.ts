@@ -10,6 +10,8 @@ export interface ContainerRecord {
   container: Container // The container's entry in the pod spec.
   readonly init: boolean
   crashBackOff: BackOffEntry | undefined
+  /** The ID of a first run that a probe has ended. Its restart does not start the back-off. */
+  excusedRunId: string | undefined
   pullBackOff: PullBackOff | undefined
 }
 
@@ -40,5 +42,6 @@ const newRecord = (container: Container, init: boolean): ContainerRecord => ({
   container,
   init,
   crashBackOff: undefined,
+  excusedRunId: undefined,
   pullBackOff: undefined
 })

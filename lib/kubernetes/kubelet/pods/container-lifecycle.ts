@@ -185,7 +185,7 @@ export class PodContainers {
         retryAtMs: result.retryAtMs
       })
     }
-    if (run !== undefined)
+    if (run !== undefined && run.id !== record.excusedRunId)
       record.crashBackOff = nextBackOffEntry(
         record.crashBackOff,
         run.finishedAtMs ?? run.startedAtMs,
@@ -304,9 +304,22 @@ export class PodContainers {
     // After an image change or a resize, the container restarts immediately, regardless of the restart policy.
     if (cause === 'image' || cause === 'resize')
       this.set(name, { run: undefined, previousRun: run, restartCount: view.restartCount + 1 })
-    else if (cause !== 'pod' && willRestart(this.#pod, record.container, run.exitCode ?? 0))
-      this.#backOff(record, run.finishedAtMs ?? this.#nowMs)
+    else if (cause !== 'pod' && willRestart(this.#pod, record.container, run.exitCode ?? 0)) {
+      const isProbeKill = cause === 'liveness' || cause === 'startup'
+      if (isProbeKill && view.previousRun === undefined) record.excusedRunId = run.id
+      if (isProbeKill && this.#hasServedBackOff(record, view)) this.set(name, { retryAtMs: 0, waiting: undefined })
+      else this.#backOff(record, run.finishedAtMs ?? this.#nowMs)
+    }
     this.#owner.sync()
+  }
+
+  /**
+   * Upstream kills and restarts a container whose probe fails in one sync. Its `doBackOff` then still sees that
+   * container running, and counts the back-off from the exit before.
+   */
+  #hasServedBackOff({ crashBackOff }: ContainerRecord, { previousRun }: ContainerView): boolean {
+    const exitedAtMs = previousRun?.finishedAtMs
+    return exitedAtMs === undefined || retryAtMs(crashBackOff, exitedAtMs, this.#host.crashBackOff) <= this.#nowMs
   }
 
   #backOff(record: ContainerRecord, failedAtMs: number): void {
