@@ -264,6 +264,23 @@ t.test('a liveness probe uses its own grace period, and a failed postStart hook 
   )
 })
 
+t.test('a container is neither running nor probed until its postStart hook has finished', async t => {
+  const cluster = new Cluster({ ports: simulatedPorts().ports })
+  const lifecycle = { postStart: { sleep: { seconds: 20 } } }
+  const livenessProbe = { ...ready, tcpSocket: { port: 1 } }
+  const container = { name: 'app', image: 'busybox', command: ['sleep', '1000'], lifecycle }
+  cluster.create('plain', { containers: [container] })
+  cluster.create('probed', { containers: [{ ...container, livenessProbe }] })
+  cluster.world.run(cluster.world.nowMs + 15_000)
+  for (const name of ['plain', 'probed'])
+    t.hasStrict(cluster.status(name), {
+      ready: false,
+      restartCount: 0,
+      state: { waiting: { reason: 'ContainerCreating' } }
+    })
+  cluster.until('the pod is ready', () => cluster.status('plain')?.ready)
+})
+
 t.test('main containers stop first, and then sidecars in reverse order', async t => {
   const sidecar = { restartPolicy: 'Always' }
   const pod = {

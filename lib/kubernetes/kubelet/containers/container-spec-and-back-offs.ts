@@ -12,6 +12,8 @@ export interface ContainerRecord {
   crashBackOff: BackOffEntry | undefined
   /** The ID of a first run that a probe has ended. Its restart does not start the back-off. */
   excusedRunId: string | undefined
+  /** The ID of the run whose postStart hook has not succeeded yet. */
+  hookedRunId: string | undefined
   pullBackOff: PullBackOff | undefined
 }
 
@@ -43,5 +45,6 @@ const newRecord = (container: Container, init: boolean): ContainerRecord => ({
   init,
   crashBackOff: undefined,
   excusedRunId: undefined,
+  hookedRunId: undefined,
   pullBackOff: undefined
 })

@@ -73,6 +73,23 @@ export class PodContainers {
     this.#owner.markStatusStale()
   }
 
+  /** The views for the pod's status. As in upstream, a container counts as started only after its postStart hook. */
+  get reportedViews(): ReadonlyMap<string, ContainerView> {
+    let reported: Map<string, ContainerView> | undefined
+    for (const [name, view] of this.views) {
+      if (!this.#isInHook(name)) continue
+      const isBeingCreated = view.previousRun === undefined && this.#owner.ending === undefined
+      reported ??= new Map(this.views)
+      reported.set(name, { ...view, run: isBeingCreated ? undefined : view.run, started: false, ready: false })
+    }
+    return reported ?? this.views
+  }
+
+  #isInHook(name: string): boolean {
+    const run = this.views.get(name)?.run
+    return run?.phase === 'running' && run.id === this.#records.get(name)?.hookedRunId
+  }
+
   /** Called when the user adds or changes an image. Containers that could not start are retried immediately. */
   imagesChanged(): void {
     for (const [name, record] of this.#records) {
@@ -126,9 +143,10 @@ export class PodContainers {
     if (!this.#host.faults.isEmpty) for (const { container } of records) this.#crash(container)
     const pauses = this.#host.faults.isEmpty ? this.#pauses : this.#ensurePauses()
     if (pauses !== undefined) for (const { container } of records) pauses.sync(container)
+    const probed = records.filter(({ container }) => !this.#isInHook(container.name))
     return Math.min(
       this.#stops.run(records, view, nowMs),
-      this.#probes.run(records, nowMs, this.#owner.ending !== undefined)
+      this.#probes.run(probed, nowMs, this.#owner.ending !== undefined)
     )
   }
 
@@ -192,6 +210,7 @@ export class PodContainers {
         this.#host.crashBackOff
       )
     record.pullBackOff = undefined
+    if (container.lifecycle?.postStart !== undefined) record.hookedRunId = result.run.id
     this.#retainRun(container.name, result.run.id, (run ?? view.previousRun)?.id)
     this.#recordStart(record, {
       run: result.run,
@@ -235,10 +254,15 @@ export class PodContainers {
       this.#backOff(record, run.finishedAtMs ?? this.#nowMs)
   }
 
-  *#postStart({ container, init }: ContainerRecord, id: string): Flow<void> {
+  *#postStart(record: ContainerRecord, id: string): Flow<void> {
+    const { container, init } = record
     const hook = container.lifecycle?.postStart
     const target = { pod: this.#pod, container, init, id, podIp: this.#owner.podIp }
-    if (hook === undefined || (yield* runHook(this.#host, target, 'PostStart', hook, hookTimeoutMs))) return
+    if (hook === undefined || (yield* runHook(this.#host, target, 'PostStart', hook, hookTimeoutMs))) {
+      record.hookedRunId = undefined
+      this.#owner.markStatusStale()
+      return
+    }
     const view = this.views.get(container.name)
     if (view?.run?.id !== id || view.run.phase !== 'running' || view.pendingOperation !== undefined) return
     this.stop({ container, stopReason: 'hook' })

@@ -293,7 +293,8 @@ export class PodWorker {
       isFinished: this.#isFinished,
       gates: this.#host.gates
     }
-    return withDeviceHealth(this.#host, this.#writer.pod, podStatus(this.#writer.pod, this.#view, facts))
+    const view = { ...this.#view, containers: this.containers.reportedViews }
+    return withDeviceHealth(this.#host, this.#writer.pod, podStatus(this.#writer.pod, view, facts))
   }
 
   // Starting -------------------------------------------------------------------------------------------
