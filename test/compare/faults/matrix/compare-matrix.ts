@@ -2,7 +2,8 @@
 //
 // - `--only REGEXP` selects columns by name, and `--jobs` says how many clusters run at a time.
 // - `--sim` runs kabuki in the simulator, with `--seed`.
-// - `--record` adds a run of upstream to the recording, and does not run kabuki. `--replace` discards the older runs.
+// - `--record` runs upstream instead of kabuki, until each column has `--runs` recorded runs. To record a column anew,
+// delete its file.
 // - `--sealed` reports the cells that were held back, instead of the others.
 // - `--cache FOLDER` keeps kabuki's results, and runs only the columns that it lacks.
 
@@ -17,9 +18,9 @@ import { requireUpstream, runOnUpstream } from '../record-upstream.js'
 import { type Runner, runAll } from '../run-all.js'
 import { baseline, type Column, columns, needsPrograms } from './columns.js'
 import { type Cell, columnResultsOf, judgeColumn } from './judge-column.js'
-import { type ColumnResults, readRuns, writeRuns } from './recording.js'
+import { type ColumnResults, isRecorded, readRuns, runsMin, writeRuns } from './recording.js'
 import { experimentOf } from './run-column.js'
-import { sealedColumns, sealedRows } from './sealed.js'
+import { isSealed } from './sealed.js'
 
 const options = {
   only: { type: 'string', default: '' },
@@ -28,17 +29,16 @@ const options = {
   cache: { type: 'string' },
   sim: { type: 'boolean', default: false },
   record: { type: 'boolean' },
-  replace: { type: 'boolean' },
+  runs: { type: 'string', default: String(runsMin) },
   sealed: { type: 'boolean', default: false }
 } as const
 
-const isSealed = ({ row, column }: Cell): boolean => sealedRows.includes(row) || sealedColumns.includes(column)
-
-function record(selected: readonly Column[], jobs: number, replaces = false): Promise<boolean> {
+function record(selected: readonly Column[], jobs: number, runs: number): Promise<boolean> {
   const programs = requireUpstream(upstreamPrograms.filter(program => program !== 'etcdutl'))
   const onUpstream: Runner = ({ name }, onStarted) => runOnUpstream(name, onStarted)
-  return runAll(selected.map(experimentOf), jobs, onUpstream, ({ name }, results) => {
-    writeRuns(name, [...(replaces ? [] : readRuns(name)), columnResultsOf(name, results)], programs)
+  const missing = selected.flatMap(column => Array.from({ length: runs - readRuns(column.name).length }, () => column))
+  return runAll(missing.map(experimentOf), jobs, onUpstream, ({ name }, results) => {
+    writeRuns(name, [...readRuns(name), columnResultsOf(name, results)], programs)
     console.log(`ran on upstream: ${name}`)
   })
 }
@@ -70,24 +70,25 @@ export async function compareMatrix(args: string[]): Promise<boolean> {
   const { values } = parseArgs({ args, options })
   const jobs = Number(values.jobs)
   if (!(jobs >= 1)) throw new Error('--jobs takes a positive number')
-  if (values.replace && !values.record) throw new Error('--replace needs --record')
   const selected = columns.filter(
     column => new RegExp(values.only).test(column.name) && !(values.sim && needsPrograms(column))
   )
   if (selected.length === 0) throw new Error('no column is selected')
-  if (values.record) return record(selected, jobs, values.replace)
+  if (values.record) return record(selected, jobs, Number(values.runs))
+  const recorded = selected.filter(isRecorded)
+  for (const { name } of selected.filter(column => !isRecorded(column))) console.log(`not recorded twice: ${name}`)
   const onKabuki: Runner = (experiment, onStarted) => {
     const plane = values.sim ? new SimulatedPlane(experiment, Number(values.seed)) : new ThreadsPlane(experiment)
     return Probes.run(experiment, plane, onStarted)
   }
   const results = new Map<string, ColumnResults>()
-  const experiments = [...new Set([columns[0], ...selected])].map(experimentOf)
+  const experiments = [...new Set([columns[0], ...recorded])].map(experimentOf)
   const hasRun = await runAll(experiments, jobs, withCache(values.cache, onKabuki), ({ name }, columnResults) => {
     results.set(name, columnResultsOf(name, columnResults))
   })
   if (!results.has(baseline)) return false
-  const cells = selected
+  const cells = recorded
     .filter(({ name }) => results.has(name))
     .flatMap(column => judgeColumn(column, results, values.sim))
-  return report(cells.filter(cell => isSealed(cell) === values.sealed)) && hasRun
+  return report(cells.filter(cell => isSealed(cell) === values.sealed)) && hasRun && recorded.length === selected.length
 }

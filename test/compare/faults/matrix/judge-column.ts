@@ -23,7 +23,6 @@ export const columnResultsOf = (column: string, results: Results): ColumnResults
 /** `results` has kabuki's results by column, including those without a fault. */
 export function judgeColumn(column: Column, results: ReadonlyMap<string, ColumnResults>, isSimulated: boolean): Cell[] {
   const upstream = readRuns(column.name)
-  if (upstream.length < 2) throw new Error(`upstream needs two runs of "${column.name}": add them with --record`)
   const upstreamBaseline = readRuns(baseline)
   const baselineEndS = endSOf(columns[0])
   return rows

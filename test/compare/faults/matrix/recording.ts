@@ -7,6 +7,9 @@ import type { Facts } from './observer.js'
 /** The facts of each row in one run. */
 export type ColumnResults = Record<string, Facts>
 
+/** One run does not show what varies. */
+export const runsMin = 2
+
 const folder = new URL('../../../../../test/compare/faults/matrix/upstream/', import.meta.url)
 const fileOf = (column: string) => new URL(`${column.toLowerCase().replace(/\W+/g, '-')}.txt`, folder)
 
@@ -21,6 +24,8 @@ export function readRuns(column: string): ColumnResults[] {
   }
   return runs
 }
+
+export const isRecorded = ({ name }: { readonly name: string }): boolean => readRuns(name).length >= runsMin
 
 function parseFact(text: string, run: number): [string, number | null][] {
   const [fact, times] = text.split(' @')

@@ -3,7 +3,7 @@
 import type { Experiment, Probes } from '../experiment.js'
 import { isReady, named } from '../experiments/objects.js'
 import { type Column, defaultDurationS, laterS, recoveryS } from './columns.js'
-import { ObjectBuilder } from './objects.js'
+import { ObjectBuilder, victim } from './objects.js'
 import { Observer } from './observer.js'
 import { pathOf } from './paths.js'
 import { firstStepS, rows, type Step } from './rows.js'
@@ -104,6 +104,8 @@ async function runColumn(probe: Probes, column: Column): Promise<void> {
   }
   const timedSteps = steps.filter(({ step }) => step.atS !== 'before').map(performAt)
   await Promise.all([injectFaults(), ...timedSteps]).finally(() => observer.stop())
+  // A node that stays down shows a defect of the plane, and its run must not be recorded.
+  await probe.require('the node is ready again', async () => isReady(await probe.get(pathOf(`nodes/${victim}`))))
   for (const { name } of rows) probe.record(name, observer.facts.get(name) ?? {})
 }
 

@@ -1,6 +1,6 @@
 // A fifth of the rows and of the columns, drawn at random before any difference was looked at or fixed.
 
-export const sealedRows: readonly string[] = [
+const sealedRows: readonly string[] = [
   'awaits-volume',
   'crash-with-volume',
   'daemon-update',
@@ -9,10 +9,13 @@ export const sealedRows: readonly string[] = [
   'recreate',
   'scale-up'
 ]
-export const sealedColumns: readonly string[] = [
+const sealedColumns: readonly string[] = [
   'all disks slow',
   'kubelet restarted',
   'leading manager paused',
   'node partitioned',
   'one disk slow'
 ]
+
+export const isSealed = ({ row, column }: { readonly row: string; readonly column: string }): boolean =>
+  sealedRows.includes(row) || sealedColumns.includes(column)

@@ -1,12 +1,16 @@
 // Sends a probe's requests over HTTPS in real time. Each request has its own connection, as with kubectl.
 
+import { once } from 'node:events'
 import https from 'node:https'
+import { createServer } from 'node:net'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import { contentTypeOf, type PlaneRequest, type PlaneResponse, type WatchListener } from './plane.js'
 
 export class HttpsClient {
+  /** The address at which the cluster reaches this process. */
+  protected ownAddress = '127.0.0.1'
   #urls: readonly string[] = []
   #options: object = {}
 
@@ -26,6 +30,17 @@ export class HttpsClient {
 
   sleep(seconds: number): Promise<void> {
     return sleep(seconds * 1000)
+  }
+
+  async startHangingServer(): Promise<object> {
+    const server = createServer(socket =>
+      socket
+        .resume()
+        .on('error', () => undefined)
+        .unref()
+    )
+    await once(server.listen(0, this.ownAddress).unref(), 'listening')
+    return { url: `https://${this.ownAddress}:${server.address().port}/` }
   }
 
   send({ method, path, body, server, timeoutS }: PlaneRequest): Promise<PlaneResponse> {

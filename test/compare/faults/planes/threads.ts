@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
 import { callControl, controlSocketPath } from '../../../../lib/io/control/node/index.js'
 import { type RunningCluster, startCluster } from '../../../../lib/testing/index.js'
 import { HttpsClient } from './https-client.js'
-import { configOf, faultOf, healingOf, placeLeaders, startPausedServer } from './kabuki.js'
+import { configOf, faultOf, healingOf, placeLeaders } from './kabuki.js'
 import { type Plane, type PlaneFault, type PlaneOptions, waitUntil } from './plane.js'
 
 const bundle = fileURLToPath(new URL('../../../../bundle/kabuki.js', import.meta.url))
@@ -53,12 +53,10 @@ export class ThreadsPlane extends HttpsClient implements Plane {
 
   async runningContainers(): Promise<string[]> {
     const { actors } = await this.#status()
-    const running = actors.filter(({ actor, state }) => actor === 'container' && state !== 'down')
+    const running = actors.filter(
+      ({ actor, state, exited }) => actor === 'container' && state !== 'down' && exited !== true
+    )
     return running.map(({ pod }) => pod.split('/')[0])
-  }
-
-  startHangingServer(): Promise<object> {
-    return startPausedServer(this)
   }
 
   #status(): Promise<any> {

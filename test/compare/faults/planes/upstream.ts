@@ -2,8 +2,6 @@
 // (`rerunInOwnNetwork`).
 
 import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { Lab, type Machine, nodeImage } from '../../../../build/emulated-machines/index.js'
 import { HttpsClient } from './https-client.js'
@@ -40,7 +38,6 @@ export class UpstreamPlane extends HttpsClient implements Plane {
   readonly #repairs: (() => unknown)[] = []
   readonly #controls: Machine[] = []
   #commands: UpstreamCommands
-  #ownAddress = ''
 
   constructor(options: PlaneOptions) {
     super()
@@ -95,12 +92,6 @@ export class UpstreamPlane extends HttpsClient implements Plane {
     return results.flatMap(({ stdout }) => stdout.split('\0').flatMap(variable => variable.split('=')[1] ?? []))
   }
 
-  async startHangingServer(): Promise<object> {
-    const server = createServer(socket => socket.resume().on('error', () => undefined)).listen(0, this.#ownAddress)
-    await once(server, 'listening')
-    return { url: `https://${this.#ownAddress}:${server.address().port}/` }
-  }
-
   /**
    * The restore follows kubernetes.io: it stops the API servers first, and restarts the other components afterwards.
    */
@@ -121,7 +112,7 @@ export class UpstreamPlane extends HttpsClient implements Plane {
   }
 
   async #start(lab: Lab): Promise<void> {
-    this.#ownAddress = lab.attachSelf()
+    this.ownAddress = lab.attachSelf()
     for (const name of controlMachines) this.#controls.push(await lab.machine(name))
     this.#commands = new UpstreamCommands(this.#controls, this.#options)
     const servers = this.#controls.slice(0, 2)
