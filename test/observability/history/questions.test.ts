@@ -102,6 +102,30 @@ t.test('a DaemonSet says that it lost a pod because of a change of the node', as
   t.match(flat(cluster.why('ds/agent')), /You changed the labels of worker-1.* no longer selected worker-1/)
 })
 
+t.test('a pod that fits only on a cordoned node names the cordon', async t => {
+  const cluster = new ExplainedCluster({ nodes: 1, stores: 1 })
+  cluster.request('PATCH', '/api/v1/nodes/worker-1', { spec: { unschedulable: true } })
+  cluster.createPod('web')
+  cluster.wait(2)
+  t.match(flat(cluster.why('pod/web')), 'You cordoned worker-1.')
+})
+
+t.test('a Job names why each of its pods failed, and not their later deletion', async t => {
+  const cluster = new ExplainedCluster({ nodes: 1, stores: 1 })
+  // The controller can name only the pods that still exist.
+  const finalizers = ['example.com/hold']
+  const metadata = { labels: { app: 'job' }, annotations: { 'kabuki.dev/run-seconds': 'never' }, finalizers }
+  const podSpec = { restartPolicy: 'Never', containers: [{ name: 'main', image: 'nginx' }] }
+  const spec = { backoffLimit: 1, template: { metadata, spec: podSpec } }
+  cluster.request('POST', '/apis/batch/v1/namespaces/default/jobs', { metadata: { name: 'job' }, spec })
+  cluster.wait(3)
+  const { id } = cluster.inject('kill', 'pod/app=job')
+  cluster.wait(20)
+  cluster.request('DELETE', `${inDefault}/pods`)
+  cluster.wait(5)
+  t.strictSame(cluster.why('job/job').faults, [id])
+})
+
 t.test('a workload says why it last lost a pod, until its spec changes', async t => {
   const cluster = startWeb()
   const { name } = cluster.get(`${inDefault}/pods`).items[0].metadata

@@ -5,7 +5,7 @@ import { type Hold, lastChangeOf } from '../../client/index.js'
 import type { Job, Pod } from '../../kinds/index.js'
 import { type Condition, isConditionTrue } from '../../object/index.js'
 import { endOf } from '../pods/pod-departures.js'
-import { isPodReady } from '../pods/pod-status-predicates.js'
+import { isPodReady, isPodTerminal } from '../pods/pod-status-predicates.js'
 import { nameInSentence, type Why } from '../reasons.js'
 import { isSuspended, type JobSnapshot, replacesOnlyFailed } from './classify-and-count-pods.js'
 import { indexCount } from './index-set.js'
@@ -88,8 +88,11 @@ export const explainCleanup = (job: Job, finish: Why): Why => ({
   ...finish
 })
 
+/** A pod that has finished may have been deleted later, which is not why it counts. */
+const outcomeOf = (pod: Pod) => (isPodTerminal(pod) ? lastChangeOf(pod, 'phase') : endOf(pod))
+
 const withEnds = (reason: string, pods: readonly Pod[]): Why =>
-  pods.length === 0 ? { reason } : { reason, causes: pods.slice(-podCausesMax).map(endOf) }
+  pods.length === 0 ? { reason } : { reason, causes: pods.slice(-podCausesMax).map(outcomeOf) }
 
 function explainRestarts({ job, pods }: JobSnapshot): Why {
   const restarted = pods.filter(pod => countRestarts([pod]) > 0)

@@ -56,7 +56,7 @@ export class PendingPodHolds implements PendingPodObserver {
       })
     }
     const waitsFor = /PersistentVolumeClaim|persistent volumes/.test(message) ? this.#unboundClaimsOf(pod) : undefined
-    const { keys, causes } = this.#untoleratedTaintsOf(pod, message)
+    const { keys, causes } = this.#taintsAndCordonsOf(pod, message)
     const taints = keys.length === 0 ? '' : `. It does not tolerate ${keys.join(' or ')}`
     this.#holds.set(pod.pod, {
       text: `cannot place {}: ${message.replace(postFilterMessage, '')}${taints}`,
@@ -67,9 +67,9 @@ export class PendingPodHolds implements PendingPodObserver {
 
   /**
    * The diagnosis leaves out which taints they are. This returns those of the first few nodes, with the writes that
-   * added them.
+   * added them or cordoned a node.
    */
-  #untoleratedTaintsOf({ tolerations }: PodInfo, message: string): { keys: string[]; causes: Cause[] } {
+  #taintsAndCordonsOf({ tolerations }: PodInfo, message: string): { keys: string[]; causes: Cause[] } {
     const keys = new Set<string>()
     const causes: Cause[] = []
     for (const { node, facts } of message.includes('untolerated taint') ? this.#core.cluster.nodes : []) {
@@ -78,7 +78,10 @@ export class PendingPodHolds implements PendingPodObserver {
       keys.add(taint.key)
       if (causes.push(lastChangeOf(node, taint.effect)) === taintedNodesMax) break
     }
-    return { keys: [...keys], causes }
+    const nodes = message.includes('were unschedulable') ? [...this.#core.cluster.nodes] : []
+    const cordoned = nodes.flatMap(({ node }) => (node?.spec?.unschedulable === true ? [node] : []))
+    const cordons = cordoned.slice(0, taintedNodesMax).map(node => lastChangeOf(node, 'unschedulable'))
+    return { keys: [...keys], causes: [...causes, ...cordons] }
   }
 
   reportBinding({ pod, nodeName, volumes, devices }: BindDecision): void {
