@@ -40,7 +40,8 @@ t.test('each target of a fault can be asked about', async t => {
     flat(cluster.why('apiserver')),
     'No recorded fault has killed or paused control-0/apiserver. control-0/apiserver is running.'
   )
-  t.match(flat(cluster.why('cronjob-controller')), 'No actor named control-0/cronjob-controller has been needed yet.')
+  t.match(flat(cluster.why('cronjob-controller')), 'cronjob-controller has started: either its name is wrong, or')
+  t.match(cluster.why('apiserver', 'default', { at: '1s' }).note, 'counts as running unless a fault')
   cluster.inject('slow', 'worker-1', { delayMs: 1, id: 'slow' })
   t.match(flat(cluster.why('worker-1')), /these faults are active on it: \S+ You slowed/)
   t.notMatch(flat(cluster.why('worker-2')), 'slowed')

@@ -83,7 +83,9 @@ export function explainComponent(history: History, name: string, options: Explai
     .map(({ fault }) => fault)
     .filter(({ entry }) => !explanation.faults.includes(entry.id))
   const hasStarted = options.components.some(({ address }) => address === name || machineOf(address) === name)
-  const state = hasStarted ? `${describeActor(name)} is running` : `No actor named ${name} has been needed yet`
+  const state = hasStarted
+    ? `${describeActor(name)} is running`
+    : `No actor named ${name} has started: either its name is wrong, or it has not been needed yet`
   const text = `${state}${faults.length > 0 ? ', and these faults are active on it:' : '.'}`
   return { ...explanation, waiting: [describeWait(view, { object: name, text, faults }, '')] }
 }

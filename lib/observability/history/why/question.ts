@@ -53,6 +53,8 @@ export function answerQuestion(history: History, question: Question, options: Qu
   return result.ok ? result : failure(`at ${formatTimeOfDay(atMs)}, ${result.error}`)
 }
 
+const earlierStateLimit = 'At an earlier time, a component counts as running unless a fault had stopped it.'
+
 const failure = (error: string): QuestionResult => ({ ok: false, error })
 
 /** The name of an object begins with its kind. */
@@ -68,8 +70,10 @@ function answerAtEnd(history: History, question: Question, options: QuestionOpti
     return failure(subject.ok || isLabelTarget(target) ? `nothing matches ${target}` : subject.error)
   const explanation = (subject.ok || isObject(name) ? explain : explainComponent)(history, name, { ...options, all })
   const shownName = isObject(name) ? describeObject(name, '') : name
-  const note = `${target} has ${found.length} matches. This answer is about ${shownName}.`
-  const answer = found.length > 1 ? { ...explanation, note } : explanation
+  const notes: string[] = []
+  if (found.length > 1) notes.push(`${target} has ${found.length} matches. This answer is about ${shownName}.`)
+  if (question.at !== undefined && !isObject(name)) notes.push(earlierStateLimit)
+  const answer = notes.length > 0 ? { ...explanation, note: notes.join(' ') } : explanation
   return { ok: true, answer: { ...answer, text: formatExplanation(answer, { isComplete: all }) } }
 }
 
