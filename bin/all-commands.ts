@@ -16,7 +16,7 @@ import {
 } from './arguments.js'
 import { define as defineStore } from './commands/store/command-options.js'
 import { listNestedCommand } from './format/help.js'
-import { withNpxPrefix } from './output.js'
+import { withNpxPrefix } from './npx-prefix.js'
 import { createProgram, runProgram } from './program.js'
 
 const program = createProgram().addHelpText(

@@ -1,17 +1,21 @@
 // Prints output and errors. A closed pipe is not an error: after `kabuki up | head -3` the cluster keeps running.
-// `write` and `writeError` pass their text through `toPrintable`, so that text from one user cannot control another
-// user's terminal.
+// Everything passes through `toPrintable`, so that text from one user cannot control another user's terminal.
 
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
 import { toPrintable, wrapText } from '../lib/runtime/std/index.js'
+import { withNpxPrefix } from './npx-prefix.js'
 
 const widthDefault = 80 // Some terminals report no width.
 const closedOutputCodes = ['EPIPE', 'EIO', 'ERR_STREAM_DESTROYED'] // EIO means that the terminal was closed.
 
-export const write = (text: string): void => void process.stdout.write(toPrintable(text))
+/** Prints output for programs, such as JSON or a script. It is the same however kabuki was started. */
+export const writeData = (text: string): void => void process.stdout.write(toPrintable(text))
+export const writeJson = (value: unknown): void => writeData(`${JSON.stringify(value, null, 2)}\n`)
+/** Prints text for people. */
+export const write = (text: string): void => writeData(withNpxPrefix(text))
 export const writeError = (text: string, onWritten?: () => void): void =>
-  void process.stderr.write(toPrintable(text), onWritten)
+  void process.stderr.write(toPrintable(withNpxPrefix(text)), onWritten)
 
 export const exitWhenWritten = (): void => void process.stdout.write('', () => writeError('', () => process.exit()))
 
@@ -24,15 +28,6 @@ export function handleOutputErrors(): void {
     process.exitCode = 1
   })
 }
-
-/**
- * Adds `npx` to suggested commands if `npx` or `npm start` started kabuki, because it is then not on the PATH. Without
- * `--no-install`, a command that is pasted in another folder would fetch somebody else's package.
- */
-export const withNpxPrefix = (text: string): string =>
-  /^"?kabuki\b|(kabuki|launcher)\.js up/.test(process.env.npm_lifecycle_script ?? '')
-    ? text.replace(/(`|^ +)kabuki (?=[a-z])/gm, '$1npx --no-install kabuki ')
-    : text
 
 /** Text stays unwrapped in a pipe, so that it can be searched. */
 export const wrapOnTerminal = (text: string, { isTTY, columns }: NodeJS.WriteStream = process.stdout): string =>
@@ -65,7 +60,7 @@ export function describeError(error: unknown): string {
     case 'ENOENT':
       return existsSync(directory)
         ? `${dest} does not exist`
-        : `the directory ${directory} does not exist: create it or choose another`
+        : `the directory ${directory} does not exist: correct the path, or create the directory`
     case 'EISDIR':
       return `${dest} is a directory, not a file`
     case 'ENOTDIR':

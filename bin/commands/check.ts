@@ -25,7 +25,7 @@ import {
 } from '../../lib/tools/checkers/index.js'
 import { exitCodeOf, type Judgement, judge, violationFindings } from '../../lib/tools/findings/index.js'
 import { writeTrace } from '../format/trace-file.js'
-import { describeError, printError, write } from '../output.js'
+import { describeError, printError, write, writeData } from '../output.js'
 import { replayCommand } from './findings.js'
 
 export interface CheckOptions {
@@ -51,7 +51,8 @@ export async function check(file: string, options: CheckOptions): Promise<void> 
     ...judge(violationFindings(checked.violations, replayCommand()), [], checked.verdict === 'unknown')
   }
   const shrunk = verdict.verdict === 'violated' ? shrink(decoded, verdict) : undefined
-  write(options.output === 'json' ? formatJson(decoded, verdict, shrunk) : formatText(decoded, verdict, shrunk))
+  if (options.output === 'json') writeData(formatJson(decoded, verdict, shrunk))
+  else write(formatText(decoded, verdict, shrunk))
   if (options.html !== undefined) {
     const { violations, unknown } = verdict
     writeFileSync(

@@ -2,7 +2,7 @@
 
 import { addDataDirToCommands, kabukiCommand } from '../../lib/hosts/threads/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../lib/io/control/node/index.js'
-import { withNpxPrefix, write } from '../output.js'
+import { write, writeJson } from '../output.js'
 
 export interface CommandOptions {
   readonly dataDir: string
@@ -29,11 +29,7 @@ export async function callCluster<R>(
 }
 
 export const printResult = (options: CommandOptions, data: unknown, text: string): void =>
-  write(
-    options.output === 'json'
-      ? `${JSON.stringify(data, null, 2)}\n`
-      : `${withNpxPrefix(addDataDirToCommands(text, options.dataDir))}\n`
-  )
+  options.output === 'json' ? writeJson(data) : write(`${addDataDirToCommands(text, options.dataDir)}\n`)
 
 export const isRunning = (dataDir: string, timeoutMs: number): Promise<boolean> =>
   callControl(controlSocketPath(dataDir), { method: 'ping', params: {} }, timeoutMs).then(

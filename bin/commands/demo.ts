@@ -8,7 +8,7 @@ import { latestVersion } from '../../lib/kubernetes/feature-gates/index.js'
 import { Client, type KubernetesObject } from '../../lib/testing/index.js'
 import { httpGet } from '../http-get.js'
 import { Interruption } from '../interrupt-signals.js'
-import { withNpxPrefix, write } from '../output.js'
+import { write } from '../output.js'
 
 const labels = { app: 'nginx' }
 const deployment = {
@@ -64,15 +64,13 @@ export async function demo(): Promise<void> {
   } finally {
     await cluster.stop()
   }
-  printLine(
-    withNpxPrefix(`
+  printLine(`
 The store's leader, the API server and a machine were killed, and the cluster
 recovered. It is now stopped and its data is deleted. Try next:
   kabuki up                  start a cluster that keeps running
   kabuki dashboard           watch it and inject faults in your browser
   kabuki chaos run --check   inject random faults and check the API
   kabuki playground          run a cluster in your browser, in slow motion`)
-  )
   process.exit(0)
 }
 

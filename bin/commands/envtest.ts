@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs'
 import { versionInEnvironment } from '../../lib/hosts/threads/index.js'
 import { requireUnix } from '../../lib/runtime/platform/index.js'
 import { createEnvtestArchive, envtestFolder, envtestScripts } from '../../lib/testing/index.js'
-import { write } from '../output.js'
+import { writeData } from '../output.js'
 
 interface EnvtestOptions {
   readonly tar?: string
@@ -17,7 +17,7 @@ interface EnvtestOptions {
 export function envtest({ tar, plain = false, clock = false, kubernetesVersion }: EnvtestOptions): void {
   requireUnix('envtest')
   const programs = envtestScripts(plain, kubernetesVersion ?? versionInEnvironment(), clock)
-  if (tar === undefined) write(`${envtestFolder(programs)}\n`)
+  if (tar === undefined) writeData(`${envtestFolder(programs)}\n`)
   else if (tar === '-') process.stdout.write(createEnvtestArchive(programs))
   else writeFileSync(tar, createEnvtestArchive(programs))
 }

@@ -6,7 +6,8 @@ import { formatCount } from '../../lib/runtime/std/index.js'
 import type { Judgement } from '../../lib/tools/findings/index.js'
 import { addToAcceptFile, readAcceptFile } from '../../lib/tools/findings/node/index.js'
 import { parseFilePath } from '../arguments.js'
-import { withNpxPrefix, writeError } from '../output.js'
+import { withNpxPrefix } from '../npx-prefix.js'
+import { writeError } from '../output.js'
 
 export interface AcceptFlags {
   readonly accept?: string
@@ -52,5 +53,5 @@ export function replayCommand(replaced: Readonly<Record<string, string | undefin
     ...added,
     ...all.slice(end)
   ]
-  return [withNpxPrefix(` kabuki ${command}`).trim(), ...args.map(quoteShellArg)].join(' ')
+  return [withNpxPrefix(`kabuki ${command}`), ...args.map(quoteShellArg)].join(' ')
 }

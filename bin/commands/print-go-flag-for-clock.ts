@@ -1,6 +1,6 @@
 // `kabuki clock go-flag` prints the build flag with which a Go program follows a cluster's clock.
 
 import { goClockFlag } from '../../lib/testing/index.js'
-import { write } from '../output.js'
+import { writeData } from '../output.js'
 
-export const printGoFlag = (): void => write(`${goClockFlag()}\n`)
+export const printGoFlag = (): void => writeData(`${goClockFlag()}\n`)

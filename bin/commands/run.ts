@@ -15,7 +15,7 @@ import { RunEventPrinter } from '../format/actor-event-printer.js'
 import { TraceFile } from '../format/trace-file.js'
 import { violationLines } from '../format/user-actors-failure.js'
 import { Interruption } from '../interrupt-signals.js'
-import { withNpxPrefix, write } from '../output.js'
+import { write, writeJson } from '../output.js'
 
 export interface RunOptions {
   readonly for?: number
@@ -57,8 +57,7 @@ export async function run(file: string, options: RunOptions): Promise<void> {
   }).finally(() => trace?.close())
   lines.end()
   const { verdict, ...rest } = result
-  if (options.output === 'json')
-    write(`${JSON.stringify({ ...verdict, ...rest, seed, trace: options.trace }, null, 2)}\n`)
+  if (options.output === 'json') writeJson({ ...verdict, ...rest, seed, trace: options.trace })
   printLine(['', ...verdictLines(result), ...nextStepLines(file, options, result)].join('\n'))
   // An interrupted run has not passed, so it keeps the signal's exit code.
   if (verdict.failure !== undefined || (verdict.unknown !== undefined && !signal.aborted)) process.exitCode = 1
@@ -89,9 +88,8 @@ function nextStepLines(file: string, { trace }: RunOptions, { verdict, faults }:
     faults === 0 && verdict.failure === undefined
       ? `run ${quoteShellArg(file)} --faults all`
       : `sim ${quoteShellArg(file)}`
-  const lines = [
+  return [
     ...(trace === undefined ? [] : [`see it:   kabuki playground ${quoteShellArg(trace)}`]),
     `try next: kabuki ${next}`
   ]
-  return lines.map(withNpxPrefix)
 }

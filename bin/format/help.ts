@@ -1,7 +1,7 @@
 // Lays out `--help` to fit the terminal, or 80 columns without one, however long a flag is.
 
 import { type Argument, Command, Help, type HelpConfiguration } from 'commander'
-import { withNpxPrefix } from '../output.js'
+import { withNpxPrefix } from '../npx-prefix.js'
 
 const termColumnsMax = 30 // The description of a longer flag starts on the next line.
 const indent = 2

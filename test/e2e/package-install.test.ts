@@ -53,6 +53,7 @@ t.test('the documented commands install kabuki with npm 10 and 12', { skip: skip
       const output = await shell(app, `${command.replace('/path/to', folder)} 2>&1`)
       t.notMatch(output, /warn.*script/i, `npm ${npm} does not warn about a script: ${command}`)
       t.equal(await shell(app, 'npx --no-install kabuki --version'), `${version}\n`, `npm ${npm}: ${command}`)
+      t.match(await shell(app, 'npx --no-install kabuki --help'), '  npx --no-install kabuki demo', 'hints use npx')
     }
   }
 })

@@ -32,7 +32,7 @@ import {
 import { exitCodeOf } from '../../../lib/tools/findings/index.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { Interruption } from '../../interrupt-signals.js'
-import { describeError, exitWhenWritten, printError, write } from '../../output.js'
+import { describeError, exitWhenWritten, printError, write, writeJson } from '../../output.js'
 import { Progress } from '../../progress.js'
 import { readAcceptedIds, replayCommand, writeAcceptedIds } from '../findings.js'
 import { downloadTrace } from '../trace.js'
@@ -108,7 +108,7 @@ function printReport(report: JudgedReport, { output, junit, html }: ExperimentOp
   process.exitCode = exitCodeOf('chaos', report.result)
   const hasText = output !== 'json' && report.checks.length > 0 // A file that was rejected has no checks.
   printErrors(report.errors, hasText)
-  if (output === 'json') write(`${JSON.stringify({ ...report, timeline: undefined }, null, 2)}\n`)
+  if (output === 'json') writeJson({ ...report, timeline: undefined })
   if (hasText) write(`${reportLines(report, reportWidth).join('\n')}\n`)
   try {
     if (junit !== undefined && path.resolve(junit) !== path.resolve(report.file))

@@ -23,7 +23,7 @@ import {
 import { formatTable } from '../../format/table.js'
 import { writeTrace } from '../../format/trace-file.js'
 import { Interruption } from '../../interrupt-signals.js'
-import { exitWhenWritten, printError, write } from '../../output.js'
+import { exitWhenWritten, printError, write, writeJson } from '../../output.js'
 import { Progress } from '../../progress.js'
 import { readAcceptedIds, replayCommand, writeAcceptedIds } from '../findings.js'
 import { type CommonOptions, outFolderOf } from './common-options.js'
@@ -88,9 +88,8 @@ export async function chaosRun(options: ChaosRunOptions): Promise<void> {
     ...(isChecked ? apiLines(run) : []),
     ...verdictLines(run, judgement, files, isChecked)
   ]
-  write(
-    `${options.output === 'json' ? JSON.stringify(resultOf(run, judgement, seed, files), null, 2) : lines.join('\n')}\n`
-  )
+  if (options.output === 'json') writeJson(resultOf(run, judgement, seed, files))
+  else write(`${lines.join('\n')}\n`)
   if (judgement.result === 'failed' || !signal.aborted) process.exitCode = exitCodeOf('chaos', judgement.result)
   exitWhenWritten() // Interrupted connections and the threads of a temporary cluster may keep the process alive.
 }

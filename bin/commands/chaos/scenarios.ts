@@ -28,7 +28,7 @@ import { isInstalled } from '../../../lib/tools/manifests/index.js'
 import { describeSource } from '../../../lib/tools/manifests/node/index.js'
 import { formatTable } from '../../format/table.js'
 import { Interruption } from '../../interrupt-signals.js'
-import { describeError, exitWhenWritten, write, writeError } from '../../output.js'
+import { describeError, exitWhenWritten, write, writeData, writeError } from '../../output.js'
 import { Progress } from '../../progress.js'
 import { readAcceptedIds, replayCommand, writeAcceptedIds } from '../findings.js'
 import { createReader, outFolderOf } from './common-options.js'
@@ -204,7 +204,7 @@ function printReport(title: string, report: ScenariosReport, options: ScenarioOp
       `saved ${formatCount(runs.length + report.scenarios.flatMap(({ otherRuns }) => otherRuns).length, 'experiment')} in ${save}\n`
     )
   if (output === 'json')
-    write(`${JSON.stringify(report, (key, value) => (key === 'timeline' ? undefined : value), 2)}\n`)
+    writeData(`${JSON.stringify(report, (key, value) => (key === 'timeline' ? undefined : value), 2)}\n`)
   else if (hasStarted) write(format(verbose))
   if (junit !== undefined) writeFileSync(junit, formatScenariosJunit(title, report))
   if (html !== undefined) writeFileSync(html, scenariosHtml(title, report))

@@ -5,7 +5,7 @@ import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/cont
 import { defaultClusterConfig } from '../../../lib/kubernetes/topology/index.js'
 import { ClusterProcess, type StartOptions, startClusterIn } from '../../../lib/testing/index.js'
 import type { TargetCluster } from '../../../lib/tools/chaos/runner/index.js'
-import { withNpxPrefix, writeError } from '../../output.js'
+import { writeError } from '../../output.js'
 import { readStartOptions } from '../up/start-cluster-options.js'
 
 export interface TargetOptions {
@@ -88,7 +88,7 @@ async function startInOwnProcess(options: StartOptions, mayKeep: boolean): Promi
       `${kabukiCommand('kubectl', cluster.dataDir)} get pods -A`,
       kabukiCommand('down', cluster.dataDir)
     ]
-    writeError(withNpxPrefix(`\nThe cluster is still running:\n${commands.map(command => `  ${command}\n`).join('')}`))
+    writeError(`\nThe cluster is still running:\n${commands.map(command => `  ${command}\n`).join('')}`)
   }
   return { ...remoteTarget(cluster.dataDir, () => cluster.stop()), ...(mayKeep && { keep }) }
 }

@@ -2,7 +2,7 @@
 // no process, and nothing that the user typed is evaluated.
 
 import type { Command } from 'commander'
-import { write } from '../../output.js'
+import { writeData } from '../../output.js'
 import { type CompletionTable, completionTableOf } from './completion-table.js'
 
 /**
@@ -99,4 +99,4 @@ ${table.map(([position, words]) => `    '${position}' = '${words}'`).join('\n')}
 const scripts = { bash, zsh, fish, powershell }
 
 export const printCompletion = (shell: keyof typeof scripts, program: Command): void =>
-  write(scripts[shell](completionTableOf(program)))
+  writeData(scripts[shell](completionTableOf(program)))

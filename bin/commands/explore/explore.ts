@@ -22,7 +22,7 @@ import {
 import { exitCodeOf } from '../../../lib/tools/findings/index.js'
 import { emptyJunitFile } from '../../format/clear-junit-file.js'
 import { Interruption } from '../../interrupt-signals.js'
-import { describeError, exitWhenWritten, printError, withNpxPrefix, write, writeError } from '../../output.js'
+import { describeError, exitWhenWritten, printError, write, writeError, writeJson } from '../../output.js'
 import { readAcceptedIds, replayCommand, writeAcceptedIds } from '../findings.js'
 import { readStepsModule } from './load-steps-from-js.js'
 import { ExploreProgress } from './progress.js'
@@ -91,7 +91,7 @@ export async function runExploration(operands: readonly string[], flags: Explore
 
 function printReport(report: Report, { output, showUnused = false }: ExploreFlags, junit: string | undefined): void {
   process.exitCode = exitCodeOf('explore', report.result)
-  if (output === 'json') write(`${JSON.stringify(report, null, 2)}\n`)
+  if (output === 'json') writeJson(report)
   if (report.error !== undefined) writeError(`${formatReportText(report)}\n`)
   else if (output === 'text') write(`${formatReportText(report, { listsUnused: showUnused })}\n`)
   try {
@@ -125,12 +125,10 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
   const command = process.argv.includes('--') ? process.argv.slice(process.argv.indexOf('--') + 1) : []
   const paths = operands.slice(0, operands.length - command.length)
   const example = '`kabuki explore steps/ --crds config/crd -- ./bin/manager`'
-  if (command.length === 0) throw new Error(withNpxPrefix(`put the operator's command after --, as in ${example}`))
+  if (command.length === 0) throw new Error(`put the operator's command after --, as in ${example}`)
   if (paths.length === 0 && !isProject('.'))
     throw new Error(
-      withNpxPrefix(
-        `put the steps before --, as in ${example}, or run this in the root of a kubebuilder or operator-sdk project`
-      )
+      `put the steps before --, as in ${example}, or run this in the root of a kubebuilder or operator-sdk project`
     )
   const [first = ''] = paths
   const module = paths.length === 1 && isModule(first) ? await readStepsModule(first) : { steps: paths }

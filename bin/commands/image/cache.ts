@@ -12,7 +12,7 @@ import {
 import { ImageStore } from '../../../lib/containers/image-store/node/index.js'
 import { parseImage } from '../../../lib/containers/registry/index.js'
 import { formatTable } from '../../format/table.js'
-import { write, writeError } from '../../output.js'
+import { write, writeError, writeJson } from '../../output.js'
 import { formatSize, runInUserNamespace } from './change-cache-in-user-namespace.js'
 import { formatCommand, listPrograms, removeProgram } from './host-program-images.js'
 
@@ -22,7 +22,7 @@ interface ImageCommandOptions {
 }
 
 const print = ({ output }: ImageCommandOptions, data: object, lines: readonly string[]): void =>
-  write(`${output === 'json' ? JSON.stringify(data, null, 2) : lines.join('\n')}\n`)
+  output === 'json' ? writeJson(data) : write(`${lines.join('\n')}\n`)
 
 const shortId = (id: string): string => id.replace(/.*:/, '').slice(0, 12)
 

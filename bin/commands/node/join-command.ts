@@ -3,7 +3,7 @@
 import type { JoinCommand, JoinParams } from '../../../lib/hosts/threads/index.js'
 import { addDataDirToCommands } from '../../../lib/hosts/threads/index.js'
 import { standInLabel } from '../../../lib/kubernetes/names/index.js'
-import { withNpxPrefix, writeError } from '../../output.js'
+import { writeError } from '../../output.js'
 import { type CommandOptions, callCluster, printResult } from '../control-client.js'
 
 const timeoutMs = 120_000
@@ -15,7 +15,7 @@ export async function joinCommand(params: JoinParams, options: CommandOptions): 
     ...(options.output === 'json' ? [] : joinInstructions(result)),
     ...result.warnings.map(warning => `warning: ${warning}`)
   ]
-  for (const line of lines) writeError(`${withNpxPrefix(addDataDirToCommands(line, options.dataDir))}\n`)
+  for (const line of lines) writeError(`${addDataDirToCommands(line, options.dataDir)}\n`)
 }
 
 const joinInstructions = ({ expires, tainted, kubeProxyImage, routes }: JoinCommand): readonly string[] => [

@@ -8,7 +8,7 @@ import { openBrowser } from '../../../lib/runtime/platform/index.js'
 import { fileBytesMax } from '../../../lib/tools/chaos/experiment/index.js'
 import { formatLink, readLink, servedRunFile } from '../../../lib/tools/dashboard/playground/index.js'
 import { Interruption } from '../../interrupt-signals.js'
-import { write } from '../../output.js'
+import { write, writeJson } from '../../output.js'
 import { playgroundSite, type SiteFile, serveSite, traceName, writeSite } from './static-site.js'
 
 export interface PlaygroundOptions {
@@ -81,8 +81,7 @@ async function publish(
   urlSuffix: string,
   options: PlaygroundOptions
 ): Promise<void> {
-  const print = (data: object, text: string): void =>
-    write(options.output === 'json' ? `${JSON.stringify(data, null, 2)}\n` : `${text}\n`)
+  const print = (data: object, text: string): void => (options.output === 'json' ? writeJson(data) : write(`${text}\n`))
   if (options.out !== undefined) {
     writeSite(site, options.out)
     const directory = path.resolve(options.out)

@@ -6,7 +6,8 @@ import { formatJunitXml, type TestCase } from '../../../lib/tools/findings/index
 import { type BatchResult, formatRareEvent, type SearchResult } from '../../../lib/tools/sim-command/search/index.js'
 import type { RunVerdict, SimCase } from '../../../lib/tools/sim-command/workloads/index.js'
 import { emptyJunitFile } from '../../format/clear-junit-file.js'
-import { describeError, withNpxPrefix } from '../../output.js'
+import { withNpxPrefix } from '../../npx-prefix.js'
+import { describeError } from '../../output.js'
 import { countSeeds, type FailureReport } from './summary.js'
 
 export interface SimOutcome {
@@ -47,8 +48,8 @@ function casesOf(
     const twice = seed - (batch.seeds[0] as number) < batch.twice ? ' --twice 1' : ''
     const shrunk = failureReports.find(({ original }) => original.workload === batch.workload && original.seed === seed)
       ?.shrunk.case
-    const commands = [`repeat it:${withNpxPrefix(` ${commandOf({ ...batch, seed })}`)}${twice}`]
-    if (shrunk !== undefined) commands.push(`shrunk:${withNpxPrefix(` ${commandOf(shrunk)}`)}`)
+    const commands = [`repeat it: ${withNpxPrefix(commandOf({ ...batch, seed }))}${twice}`]
+    if (shrunk !== undefined) commands.push(`shrunk: ${withNpxPrefix(commandOf(shrunk))}`)
     return { ...caseAttributes(`seed ${seed}`), result, message, text: [...commands, ...details].join('\n') }
   }
   const missed = batch.seeds.length - countSeeds(results, crashed)

@@ -29,7 +29,7 @@ import {
   workloads
 } from '../../../lib/tools/sim-command/workloads/index.js'
 import { TraceFile } from '../../format/trace-file.js'
-import { write } from '../../output.js'
+import { write, writeData } from '../../output.js'
 import { Progress } from '../../progress.js'
 import { appendSearchRecord } from './append-results-to-markdown.js'
 import { judgeSearch } from './judgement.js'
@@ -97,11 +97,8 @@ export async function sim(options: SimOptions): Promise<SimOutcome> {
     const failureReports = await shrinkFailures(getPool, options, searchResult, progress)
     progress.end()
     const judgement = judgeSearch(searchResult, failureReports, replayCommandOf)
-    write(
-      options.output === 'json'
-        ? formatSearchJson(searchResult, failureReports, judgement)
-        : formatSummary(searchResult, failureReports)
-    )
+    if (options.output === 'json') writeData(formatSearchJson(searchResult, failureReports, judgement))
+    else write(formatSummary(searchResult, failureReports))
     if (options.record !== undefined) appendSearchRecord(options.record, searchResult, failureReports, Date.now())
     process.exitCode = exitCodeOf('sim', judgement.result)
     return { searchResult, failureReports, commandOf: replayCommandOf }

@@ -29,7 +29,8 @@ import {
 import { compile, importCompiled } from '../../../lib/tools/user-actors/node/index.js'
 import { computeSearchBounds, findUnusedHandlers } from '../../../lib/tools/user-actors/search/index.js'
 import { TraceFile } from '../../format/trace-file.js'
-import { withNpxPrefix, write } from '../../output.js'
+import { withNpxPrefix } from '../../npx-prefix.js'
+import { write, writeData } from '../../output.js'
 import { Progress } from '../../progress.js'
 import { FailureQueue } from './failure-queue.js'
 import { type GuidedSearchReport, type SearchSession, searchSystem } from './find-bugs-in-user-actors.js'
@@ -121,11 +122,8 @@ export async function simSystem(
     const coverage = { search, unusedHandlers: findUnusedHandlers(system, session.executedHandlers) }
     const reports = search?.told === undefined ? failureReports : [...failureReports, search.told]
     const judgement = judgeSearch(searchResult, reports, seedCase => replayCommandsOf(seedCase).repeat)
-    write(
-      options.output === 'json'
-        ? systemJson(searchResult, reports, coverage, judgement)
-        : formatSystemSummary(searchResult, singleResult, coverage)
-    )
+    if (options.output === 'json') writeData(systemJson(searchResult, reports, coverage, judgement))
+    else write(formatSystemSummary(searchResult, singleResult, coverage))
     process.exitCode = exitCodeOf('sim', judgement.result)
     return {
       searchResult,
@@ -161,9 +159,7 @@ function searchCase(file: string, { told: report }: GuidedSearchReport): TestCas
   if (report === undefined) return { attributes, result: 'passed' }
   const { guarantee = 'the same seed gives the same run', excerpt = '' } = report.failure ?? {}
   const story = report.story?.map(({ text }) => text) ?? []
-  const text = [`repeat it:${withNpxPrefix(` ${report.repeat}`)}`, ...story, `violated: ${guarantee}`, excerpt].join(
-    '\n'
-  )
+  const text = [`repeat it: ${withNpxPrefix(report.repeat)}`, ...story, `violated: ${guarantee}`, excerpt].join('\n')
   return { attributes, result: 'failure', message: guarantee, text }
 }
 

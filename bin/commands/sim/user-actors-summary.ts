@@ -9,7 +9,6 @@ import { type BatchResult, hasSearchPassed, type SearchResult } from '../../../l
 import { isFailing, replayFlagsOf, type SimCase } from '../../../lib/tools/sim-command/workloads/index.js'
 import { actorRulesGuarantee } from '../../../lib/tools/user-actors/index.js'
 import { failureLines, type LogLine, timelineLines } from '../../format/user-actors-failure.js'
-import { withNpxPrefix } from '../../output.js'
 import type { GuidedSearchReport } from './find-bugs-in-user-actors.js'
 import { countSeeds, type FailureReport, seedsText } from './summary.js'
 import { coverageLines, type SearchCoverage, searchLine } from './user-actors-coverage.js'
@@ -164,14 +163,13 @@ function logsOf({ logs = [], failure }: SystemSeedResult, linesMax: number): Log
 }
 
 const commandLines = ({ repeat, playground }: ReplayCommands): string[] => [
-  `repeat it:     ${formatCommand(repeat)}`,
-  `see it happen: ${playground === undefined ? 'too many faults for a link: add --trace FILE and open that file' : formatCommand(playground)}`
+  `repeat it:     ${repeat}`,
+  `see it happen: ${playground ?? 'too many faults for a link: add --trace FILE and open that file'}`
 ]
 
 /** Reports the first seed that was undecided, the first that was not deterministic, and the first that crashed. */
 function inconclusiveLines({ lot: batch, results, crashed }: BatchResult<string, SystemSeedResult>): string[] {
-  const repeat = (seed: number): string =>
-    `repeat it:     ${formatCommand(replayCommandsOf({ ...batch, seed }).repeat)}`
+  const repeat = (seed: number): string => `repeat it:     ${replayCommandsOf({ ...batch, seed }).repeat}`
   const unknown = results.filter(result => result.unknown !== undefined)
   const differing = results.find(({ violations, failure }) => violations.length > (failure === undefined ? 0 : 1))
   const [first] = unknown
@@ -202,5 +200,3 @@ function verdictOf(
   if (search?.told !== undefined) return `Failed: ${seedsText(count)} passed, but guided run ${search.runs} did not.`
   return `No invariant was violated in ${seedsText(count)}${search === undefined ? '' : ` and ${formatCount(search.runs, 'guided run')}`}.${stopped}`
 }
-
-const formatCommand = (command: string): string => withNpxPrefix(` ${command}`).trim()

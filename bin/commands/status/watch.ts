@@ -9,7 +9,8 @@ import { stopSignals } from '../../../lib/runtime/platform/index.js'
 import { toPrintable, truncateToWidth } from '../../../lib/runtime/std/index.js'
 import { changesBetween } from '../../format/status-changes.js'
 import { renderOverview } from '../../format/status-overview.js'
-import { write } from '../../output.js'
+import { withNpxPrefix } from '../../npx-prefix.js'
+import { write, writeData } from '../../output.js'
 import { type CommandOptions, callCluster } from '../control-client.js'
 import { ObjectReader } from './object-reader.js'
 import { withProblems } from './problems.js'
@@ -74,7 +75,7 @@ function jsonPrinter(): StatusPrinter {
   let isFirst = true
   return {
     update(status, changes) {
-      if (isFirst || changes.length > 0) printLine(JSON.stringify(status))
+      if (isFirst || changes.length > 0) writeData(`${JSON.stringify(status)}\n`)
       isFirst = false
     },
     end: () => undefined
@@ -111,9 +112,8 @@ function screenPrinter({ dataDir }: CommandOptions): StatusPrinter {
       recentChanges.push(...changes)
       recentChanges.splice(0, recentChanges.length - recentChangesMax)
       const { columns = sizeDefault.columns, rows = sizeDefault.rows } = process.stdout
-      process.stdout.write(
-        `\x1b[H${renderScreen(renderOverview(status, columns, dataDir), recentChanges, columns, rows).join('\x1b[K\n')}\x1b[K\x1b[J`
-      )
+      const overview = withNpxPrefix(renderOverview(status, columns, dataDir))
+      process.stdout.write(`\x1b[H${renderScreen(overview, recentChanges, columns, rows).join('\x1b[K\n')}\x1b[K\x1b[J`)
     },
     end() {
       leaveAlternateScreen()

@@ -22,7 +22,7 @@ import {
   withFirstSeed
 } from '../../../lib/tools/study/index.js'
 import { Interruption } from '../../interrupt-signals.js'
-import { describeError, exitWhenWritten, printError, withNpxPrefix, write } from '../../output.js'
+import { describeError, exitWhenWritten, printError, write, writeData, writeJson } from '../../output.js'
 import { Progress } from '../../progress.js'
 import { createReader } from '../chaos/common-options.js'
 import type { StudyHost } from './study-host.js'
@@ -169,8 +169,8 @@ async function runAll(host: StudyHost, runs: Iterator<Run>, signal: AbortSignal,
 }
 
 function print(report: StudyReport, output: StudyOptions['output']): void {
-  if (output === 'json') return write(`${JSON.stringify(report, null, 2)}\n`)
-  if (output === 'text') return write(withNpxPrefix(`${reportLines(report, reportWidth).join('\n')}\n`))
-  write(formatCsv(report))
+  if (output === 'json') return writeJson(report)
+  if (output === 'text') return write(`${reportLines(report, reportWidth).join('\n')}\n`)
+  writeData(formatCsv(report))
   for (const warning of report.warnings) printError(`warning: ${warning}`)
 }
