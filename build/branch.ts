@@ -35,6 +35,7 @@ try {
     scripts: _,
     devDependencies: __,
     overrides: ___,
+    allowScripts: ____,
     ...manifest
   } = JSON.parse(readFileSync(join(files, 'package.json'), 'utf8'))
   writeFileSync(join(files, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
