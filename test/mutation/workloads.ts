@@ -26,8 +26,6 @@ export const runners = {
 interface WorkloadFor<R extends keyof typeof runners, Overrides> {
   readonly runner: R
   readonly overrides: Partial<Overrides>
-  /** Describes the workload in the generated documentation. */
-  readonly description: string
 }
 export type MutationWorkload =
   | WorkloadFor<'raft', RaftFuzzOptions>
@@ -125,6 +123,7 @@ const threeMembers = {
 }
 
 export const mutationWorkloads = {
+  // This runs actors that send requests, reply late, crash and restart.
   requestReply: {
     runner: 'request-reply',
     overrides: {
@@ -132,14 +131,14 @@ export const mutationWorkloads = {
       troubles: ['crashActor', 'crashThread', 'crashMachine', 'slow', 'lose', 'pauseThread'],
       troubleEveryMs: 100,
       troubleLastsMsMax: 200
-    },
-    description: 'actors that send requests, reply late, crash and restart'
+    }
   },
+  // This runs Raft nodes under random faults, checked after every event.
   raftFaults: {
     runner: 'raft',
-    overrides: {},
-    description: 'Raft nodes under random faults, checked after every event'
+    overrides: {}
   },
+  // This runs Raft nodes that hold constant elections, crash while saving and restart immediately.
   raftElections: {
     runner: 'raft',
     overrides: {
@@ -152,9 +151,10 @@ export const mutationWorkloads = {
       disorder: 1,
       tears: 0.3,
       limits: shortTimeouts
-    },
-    description: 'Raft nodes that hold constant elections, crash while saving and restart immediately'
+    }
   },
+  // This runs Raft nodes that send one entry at a time and whose leaders soon crash or are isolated, as in figure 8 of
+  // the Raft paper.
   raftLeaderFailures: {
     runner: 'raft',
     overrides: {
@@ -167,25 +167,24 @@ export const mutationWorkloads = {
       loss: 0.02,
       disorder: 1,
       limits: { ...shortTimeouts, appendBytesMax: 1, inflightMessagesMax: 1 }
-    },
-    description:
-      'Raft nodes that send one entry at a time and whose leaders soon crash or are isolated, as in figure 8 of the Raft paper'
+    }
   },
+  // This runs Raft nodes with membership changes, lost disks and leadership transfers.
   raftMembership: {
     runner: 'raft',
-    overrides: { size: 3, spares: 8, changes: 0.1, losses: 0.01, transfers: 0.01, coups: 0.002 },
-    description: 'Raft nodes with membership changes, lost disks and leadership transfers'
+    overrides: { size: 3, spares: 8, changes: 0.1, losses: 0.01, transfers: 0.01, coups: 0.002 }
   },
+  // This runs Raft nodes that replace several members at once while leaders crash or are isolated.
   raftJointConsensus: {
     runner: 'raft',
-    overrides: { size: 3, spares: 8, changes: 0.2, joints: 0.8, transfers: 0.01, coups: 0.005, leaves: true },
-    description: 'Raft nodes that replace several members at once while leaders crash or are isolated'
+    overrides: { size: 3, spares: 8, changes: 0.2, joints: 0.8, transfers: 0.01, coups: 0.005, leaves: true }
   },
+  // This runs stores that repeatedly replace several members at once.
   memberReplacements: {
     runner: 'store',
-    overrides: { movesEveryMs: 100, replaceShare: 0.8, safetyMs: 8000 },
-    description: 'stores that repeatedly replace several members at once'
+    overrides: { movesEveryMs: 100, replaceShare: 0.8, safetyMs: 8000 }
   },
+  // This runs stores with lease reads, whose leaders are paused, or isolated from their peers but not from readers.
   leaseReads: {
     runner: 'store',
     overrides: {
@@ -200,15 +199,16 @@ export const mutationWorkloads = {
       remoteClients: false,
       timeoutMs: 1000,
       args: { clusterId: 'zoo', leaseReads: true }
-    },
-    description: 'stores with lease reads, whose leaders are paused, or isolated from their peers but not from readers'
+    }
   },
+  // This runs stores whose members are added, promoted and removed, ten times a second.
   membershipChanges: {
     runner: 'store',
-    overrides: { movesEveryMs: 100, safetyMs: 8000 },
-    description: 'stores whose members are added, promoted and removed, ten times a second'
+    overrides: { movesEveryMs: 100, safetyMs: 8000 }
   },
-  store: { runner: 'store', overrides: { safetyMs: 8000 }, description: 'the default store workloads, for 8 s' },
+  // This runs the default store workloads, for 8 s.
+  store: { runner: 'store', overrides: { safetyMs: 8000 } },
+  // This runs stores whose leaders are repeatedly isolated, lose power or have slow clocks.
   leaderFailures: {
     runner: 'store',
     overrides: {
@@ -221,9 +221,9 @@ export const mutationWorkloads = {
       readers: 3,
       remoteClients: false,
       timeoutMs: 1000
-    },
-    description: 'stores whose leaders are repeatedly isolated, lose power or have slow clocks'
+    }
   },
+  // This runs stores that lose power on slow disks, with a snapshot every few entries.
   snapshotPowerLoss: {
     runner: 'store',
     overrides: {
@@ -239,9 +239,9 @@ export const mutationWorkloads = {
         segmentBytesMax: 1024,
         raft: { tailEntriesMax: 0 }
       }
-    },
-    description: 'stores that lose power on slow disks, with a snapshot every few entries'
+    }
   },
+  // This runs stores that crash and whose disks are sometimes full.
   fullDisks: {
     runner: 'store',
     overrides: {
@@ -252,9 +252,9 @@ export const mutationWorkloads = {
       restartMs: 50,
       valueBytesMax: 1024,
       args: { clusterId: 'zoo', roomBytes: 8192 }
-    },
-    description: 'stores that crash and whose disks are sometimes full'
+    }
   },
+  // This runs three store members whose disks fill up, often all at once, and one of which is never healed.
   manyFullDisks: {
     runner: 'store',
     overrides: {
@@ -266,9 +266,9 @@ export const mutationWorkloads = {
       troubleLastsMsMax: 6000,
       valueBytesMax: 1024,
       args: { clusterId: 'zoo', roomBytes: 8192 }
-    },
-    description: 'three store members whose disks fill up, often all at once, and one of which is never healed'
+    }
   },
+  // This runs stores that lose power on slow disks, often in the middle of a large save.
   largeWritePowerLoss: {
     runner: 'store',
     overrides: {
@@ -280,9 +280,9 @@ export const mutationWorkloads = {
       restartMs: 50,
       syncUs: 20_000,
       valueBytesMax: 1024
-    },
-    description: 'stores that lose power on slow disks, often in the middle of a large save'
+    }
   },
+  // This runs stores whose leaders have slow clocks and are isolated from their peers but not from readers.
   isolatedLeaders: {
     runner: 'store',
     overrides: {
@@ -296,9 +296,9 @@ export const mutationWorkloads = {
       readers: 4,
       remoteClients: false,
       timeoutMs: 1000
-    },
-    description: 'stores whose leaders have slow clocks and are isolated from their peers but not from readers'
+    }
   },
+  // This runs five store members with clock drift, partitioned from each other but not from readers.
   partitions: {
     runner: 'store',
     overrides: {
@@ -311,9 +311,9 @@ export const mutationWorkloads = {
       readers: 8,
       remoteClients: false,
       timeoutMs: 1000
-    },
-    description: 'five store members with clock drift, partitioned from each other but not from readers'
+    }
   },
+  // This runs stores whose clients delete and compact a lot, and read and watch what was just compacted.
   compactions: {
     runner: 'store',
     overrides: {
@@ -322,14 +322,14 @@ export const mutationWorkloads = {
       watchers: 6,
       mix: compactionMix,
       troubles: ['crashActor', 'isolate', 'slow']
-    },
-    description: 'stores whose clients delete and compact a lot, and read and watch what was just compacted'
+    }
   },
+  // This runs stores whose clients nest transactions and read ranges in various sort orders.
   queries: {
     runner: 'store',
-    overrides: { safetyMs: 4000, keys: 5, mix: queryMix, troubles: ['crashActor'], perSecond: 100 },
-    description: 'stores whose clients nest transactions and read ranges in various sort orders'
+    overrides: { safetyMs: 4000, keys: 5, mix: queryMix, troubles: ['crashActor'], perSecond: 100 }
   },
+  // This runs stores that crash often, take a snapshot every few entries, and raise and clear alarms.
   alarms: {
     runner: 'store',
     overrides: {
@@ -344,9 +344,9 @@ export const mutationWorkloads = {
       restartMs: 50,
       perSecond: 200,
       args: { clusterId: 'zoo', snapshots: { entriesMax: 5, bytesMax: 4096 }, raft: { tailEntriesMax: 0 } }
-    },
-    description: 'stores that crash often, take a snapshot every few entries, and raise and clear alarms'
+    }
   },
+  // This runs stores with disk corruption on one member, while members crash or are isolated.
   diskCorruption: {
     runner: 'store',
     overrides: {
@@ -358,9 +358,9 @@ export const mutationWorkloads = {
       troubleEveryMs: 250,
       troubleLastsMsMax: 1000,
       restartMs: 50
-    },
-    description: 'stores with disk corruption on one member, while members crash or are isolated'
+    }
   },
+  // This runs stores with lost files on one member, while members crash or are isolated.
   lostFiles: {
     runner: 'store',
     overrides: {
@@ -372,9 +372,9 @@ export const mutationWorkloads = {
       troubleEveryMs: 250,
       troubleLastsMsMax: 1000,
       restartMs: 50
-    },
-    description: 'stores with lost files on one member, while members crash or are isolated'
+    }
   },
+  // This runs stores with one-second leases, whose leaders are slow, crash or are isolated.
   leases: {
     runner: 'lease',
     overrides: {
@@ -393,9 +393,10 @@ export const mutationWorkloads = {
         onlookers: 0,
         meddle: 0.15
       }
-    },
-    description: 'stores with one-second leases, whose leaders are slow, crash or are isolated'
+    }
   },
+  // This runs stores with one-second leases, whose leaders have slow clocks and are isolated from their peers but not
+  // from lease holders.
   isolatedLeaseLeaders: {
     runner: 'lease',
     overrides: {
@@ -415,10 +416,9 @@ export const mutationWorkloads = {
         meddle: 0
       },
       timeoutMs: 300
-    },
-    description:
-      'stores with one-second leases, whose leaders have slow clocks and are isolated from their peers but not from lease holders'
+    }
   },
+  // This runs stores whose leaders die every few seconds, after a checkpoint of every lease.
   leaseCheckpoints: {
     runner: 'lease',
     overrides: {
@@ -439,9 +439,10 @@ export const mutationWorkloads = {
         meddle: 0
       },
       args: { clusterId: 'zoo', leaseCheckpointEveryMs: 2500 }
-    },
-    description: 'stores whose leaders die every few seconds, after a checkpoint of every lease'
+    }
   },
+  // This runs stores whose administrators constantly grant and revoke permissions, and whose members recover from
+  // snapshots.
   permissions: {
     runner: 'auth',
     overrides: {
@@ -463,10 +464,10 @@ export const mutationWorkloads = {
         mix: { role: 6, permission: 6, password: 2, user: 1, roles: 1, switch: 1, query: 2 }
       },
       args: { clusterId: 'zoo', snapshots: { entriesMax: 20, bytesMax: 65_536 }, raft: { tailEntriesMax: 0 } }
-    },
-    description:
-      'stores whose administrators constantly grant and revoke permissions, and whose members recover from snapshots'
+    }
   },
+  // This runs two apiservers, one node and many users; apiservers and store leaders die, and all are cut off now and
+  // then.
   apiservers: {
     runner: 'cluster',
     overrides: {
@@ -484,10 +485,9 @@ export const mutationWorkloads = {
       journeyEveryMs: 2000,
       troubles: ['isolate', 'oneWay', 'slow'],
       troubleEveryMs: 1500
-    },
-    description:
-      'two apiservers, one node and many users; apiservers and store leaders die, and all are cut off now and then'
+    }
   },
+  // This runs one API server, and many users who update, delete and create shared objects.
   sharedObjects: {
     runner: 'cluster',
     overrides: {
@@ -502,9 +502,10 @@ export const mutationWorkloads = {
       calmMs: 1000,
       journey: [],
       troubles: []
-    },
-    description: 'one API server, and many users who update, delete and create shared objects'
+    }
   },
+  // This runs a cluster without faults, with custom resource definitions that are deleted immediately or cannot be
+  // converted.
   customResources: {
     runner: 'cluster',
     overrides: {
@@ -517,10 +518,9 @@ export const mutationWorkloads = {
       recoveryMs: 20_000,
       journey: [],
       troubles: []
-    },
-    description:
-      'a cluster without faults, with custom resource definitions that are deleted immediately or cannot be converted'
+    }
   },
+  // This runs one API server, and many users who create objects whose owner references are often wrong.
   ownerReferences: {
     runner: 'cluster',
     overrides: {
@@ -535,9 +535,9 @@ export const mutationWorkloads = {
       calmMs: 1000,
       journey: [],
       troubles: []
-    },
-    description: 'one API server, and many users who create objects whose owner references are often wrong'
+    }
   },
+  // This runs informers, with an API server that crashes repeatedly and a store that compacts often.
   informers: {
     runner: 'cluster',
     overrides: {
@@ -556,9 +556,9 @@ export const mutationWorkloads = {
       journey: ['killApiserver'],
       journeyEveryMs: 700,
       troubles: []
-    },
-    description: 'informers, with an API server that crashes repeatedly and a store that compacts often'
+    }
   },
+  // This runs two schedulers that both lead and bind the same pods.
   schedulers: {
     runner: 'cluster',
     overrides: {
@@ -577,9 +577,10 @@ export const mutationWorkloads = {
       calmMs: 1000,
       journey: [],
       troubles: []
-    },
-    description: 'two schedulers that both lead and bind the same pods'
+    }
   },
+  // This runs controllers that reach their API server over links that reorder messages, and users who constantly change
+  // Deployments.
   rollouts: {
     runner: 'cluster',
     overrides: {
@@ -599,10 +600,10 @@ export const mutationWorkloads = {
       journey: [],
       troubles: ['reorder'],
       troubleEveryMs: 150
-    },
-    description:
-      'controllers that reach their API server over links that reorder messages, and users who constantly change Deployments'
+    }
   },
+  // This runs two clients that constantly evict pods covered by disruption budgets, with a lagging disruption
+  // controller.
   evictions: {
     runner: 'cluster',
     overrides: {
@@ -614,20 +615,19 @@ export const mutationWorkloads = {
       replicasMin: 3,
       deploymentsMax: 1,
       evictEveryMs: 200
-    },
-    description:
-      'two clients that constantly evict pods covered by disruption budgets, with a lagging disruption controller'
+    }
   },
+  // This runs Jobs and DaemonSets with lagging controllers.
   jobsAndDaemonSets: {
     runner: 'cluster',
-    overrides: { ...laggingControllers, users: 2, recoveryMs: 60_000, kept: ['work', 'errand', 'everywhere'] },
-    description: 'Jobs and DaemonSets with lagging controllers'
+    overrides: { ...laggingControllers, users: 2, recoveryMs: 60_000, kept: ['work', 'errand', 'everywhere'] }
   },
+  // This runs PersistentVolumeClaims that compete for a few volumes.
   volumeClaims: {
     runner: 'cluster',
-    overrides: { ...laggingControllers, kept: ['volume', 'claim'], thinkMs: 100, forMs: 4000 },
-    description: 'PersistentVolumeClaims that compete for a few volumes'
+    overrides: { ...laggingControllers, kept: ['volume', 'claim'], thinkMs: 100, forMs: 4000 }
   },
+  // This runs nodes that run StatefulSet pods and are down for longer than their grace period.
   nodeOutages: {
     runner: 'cluster',
     overrides: {
@@ -642,9 +642,9 @@ export const mutationWorkloads = {
       journey: ['killWorker'],
       journeyEveryMs: 8000,
       troubles: []
-    },
-    description: 'nodes that run StatefulSet pods and are down for longer than their grace period'
+    }
   },
+  // This runs two apiservers, and as many services as there are addresses.
   serviceAddresses: {
     runner: 'cluster',
     overrides: {
@@ -655,13 +655,12 @@ export const mutationWorkloads = {
       mix: { ...deploymentMix, deployment: 0, service: 100 },
       thinkMs: 50,
       forMs: 5000
-    },
-    description: 'two apiservers, and as many services as there are addresses'
+    }
   },
+  // This runs an ordinary cluster for 40 s.
   cluster: {
     runner: 'cluster',
-    overrides: { forMs: 40_000 },
-    description: 'ordinary runs of a whole cluster, for 40 s'
+    overrides: { forMs: 40_000 }
   }
 } as const satisfies Record<string, MutationWorkload>
 
