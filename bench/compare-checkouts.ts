@@ -21,6 +21,12 @@ const turnMsMax = 30_000
 
 type Target = Awaited<ReturnType<typeof prepareApiTarget>>
 
+interface Sample {
+  readonly name: string
+  readonly unit: 'ms' | 'µs' | 'per s'
+  readonly pair: Pair<number>
+}
+
 const verbs: Readonly<
   Record<string, { readonly count: number; sendRequest(target: Target, n: number): Promise<HttpResponse> }>
 > = {
@@ -56,29 +62,36 @@ export const versions: Scenario = {
 }
 
 async function compareClusters(starts: Pair<() => Promise<ClusterProcess>>): Promise<Measurement[]> {
-  const turns = new Map<string, Pair<number>[]>(['start', ...Object.keys(verbs)].map(name => [name, []]))
+  const samples: Sample[] = []
   for (let round = 0; round < rounds; round++) {
-    for (let turn = 0; turn < startsPerRound; turn++)
-      turns.get('start')?.push(await runAlternating(starts, round + turn, measureReadyMs))
-    await runRequestRound(await runAlternating(starts, round, start => start()), turns)
+    for (let turn = 0; turn < startsPerRound; turn++) {
+      const [ours, theirs] = await runAlternating(starts, round + turn, measureStart)
+      samples.push({ name: 'start', unit: 'ms', pair: [ours.readyMs, theirs.readyMs] })
+      samples.push({ name: 'start, CPU time', unit: 'ms', pair: [ours.cpuMs, theirs.cpuMs] })
+    }
+    samples.push(...(await runRequestRound(await runAlternating(starts, round, start => start()))))
   }
-  return [...turns].map(([name, pairs]) => summarizePairs(name, pairs))
+  const firstOfEach = samples.filter((sample, at) => samples.findIndex(({ name }) => name === sample.name) === at)
+  return firstOfEach.map(first => summarize(first, samples))
 }
 
-async function measureReadyMs(start: () => Promise<ClusterProcess>): Promise<number> {
+async function measureStart(start: () => Promise<ClusterProcess>): Promise<{ readyMs: number; cpuMs: number }> {
   const cluster = await start()
+  const cpuMs = cluster.cpuMs()
   await cluster.stop()
-  return cluster.readyMs
+  return { readyMs: cluster.readyMs, cpuMs }
 }
 
-async function runRequestRound(
-  clusters: Pair<ClusterProcess>,
-  turns: ReadonlyMap<string, Pair<number>[]>
-): Promise<void> {
+async function runRequestRound(clusters: Pair<ClusterProcess>): Promise<Sample[]> {
+  const samples: Sample[] = []
   const loads = await runAlternating(clusters, 0, async ({ kubeconfig }) => new HttpLoad(credentialsOf(kubeconfig)))
   try {
     const targets = await runAlternating(loads, 0, load => prepareApiTarget(load, () => Number.NaN))
-    for (const [name, { count, sendRequest }] of Object.entries(verbs))
+    for (const [name, { count, sendRequest }] of Object.entries(verbs)) {
+      // Linux counts CPU time in steps of 10 ms, which is too coarse for a single turn.
+      const startCpuMs = [clusters[0].cpuMs(), clusters[1].cpuMs()] as const
+      const cpuUsEach = (side: 0 | 1): number =>
+        ((clusters[side].cpuMs() - startCpuMs[side]) * 1e3) / (turnsPerRound * count)
       for (let turn = 0; turn < turnsPerRound; turn++) {
         const rates = await runAlternating(targets, turn, async target => {
           const { perSecond, failed } = await target.load.runRequests(
@@ -90,8 +103,11 @@ async function runRequestRound(
           if (failed > 0) throw new Error(`${failed} of ${count} requests failed: ${name}`)
           return perSecond
         })
-        turns.get(name)?.push(rates)
+        samples.push({ name, unit: 'per s', pair: rates })
       }
+      samples.push({ name: `${name}, CPU time`, unit: 'µs', pair: [cpuUsEach(0), cpuUsEach(1)] })
+    }
+    return samples
   } finally {
     for (const load of loads) load.close()
     await Promise.all(clusters.map(cluster => cluster.stop()))
@@ -99,15 +115,16 @@ async function runRequestRound(
 }
 
 /** The peer's value is derived so that the printed ratio equals the median of the per-turn ratios. */
-function summarizePairs(name: string, pairs: readonly Pair<number>[]): Measurement {
+function summarize({ name, unit }: Sample, samples: readonly Sample[]): Measurement {
+  const pairs = samples.filter(sample => sample.name === name).map(({ pair }) => pair)
   const value = median(pairs.map(([ours]) => ours))
   const ratio = median(pairs.map(([ours, theirs]) => ours / theirs))
   return {
     name,
-    unit: name === 'start' ? 'ms' : 'per s',
+    unit,
     value,
     peer: value / ratio,
-    ...(name === 'start' && { isCost: true }),
+    ...(unit !== 'per s' && { isCost: true }),
     also: { turns: pairs.length }
   }
 }
