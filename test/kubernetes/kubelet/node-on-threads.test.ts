@@ -251,7 +251,9 @@ t.test('a node runs pods on real worker threads', { skip }, async t => {
     await node.runtime.killThread(kubelet, 'killed')
     await node.create('late', { image: 'registry.k8s.io/pause:3.10' })
     await node.until(t, 'late', isReady)
-    t.strictSame((await node.pod('web'))?.status?.containerStatuses, before)
+    // As in upstream, a pod with a readiness probe is unready until the new kubelet has probed it.
+    const after = await node.until(t, 'web', isReady)
+    t.strictSame(after?.status?.containerStatuses, before)
     for (const name of ['web', 'own']) await node.call('DELETE', `/api/v1/namespaces/default/pods/${name}`, {})
     for (const name of ['web', 'own']) await node.until(t, name, pod => pod === undefined)
     await t.rejects(fetchText(ip, 80, '/').catch(() => fetchText(ip, 50_080, '/')))
