@@ -1,6 +1,5 @@
 // Tests that advancing the clock on threads is the same as waiting. Each pair of a fault and a target runs three times:
-// two runs wait, and judge the one that advances. A pair fails if it has the same difference in each of three tries.
-// docs/contributing/testing.md lists the variables.
+// two runs wait, and judge the one that advances. docs/contributing/testing.md lists the variables.
 
 import '../long-only.js'
 import { createHash } from 'node:crypto'
@@ -8,7 +7,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { skipUnlessLong } from '../long.js'
-import { compare, recurringDifferences } from './advance-equals-waiting/compare.js'
+import { compare } from './advance-equals-waiting/compare.js'
 import { faultKinds, noFault, type Pair, pairs } from './advance-equals-waiting/pairs.js'
 import {
   clusterCountMax,
@@ -27,8 +26,6 @@ const skip = skipUnlessLong
 /** Starting a cluster takes seconds of CPU time, which the running clusters must not feel. */
 const startCountMax = 2
 const startAttemptsMax = 2
-/** If a race has two outcomes, up to a quarter of all tries show a difference by chance. */
-const triesMax = 3
 const timeoutMs = 3_500_000
 
 t.setTimeout(timeoutMs)
@@ -36,6 +33,7 @@ t.setTimeout(timeoutMs)
 const withCluster = createPool(Math.min(Number(CLUSTERS), clusterCountMax))
 const withStart = createPool(startCountMax)
 
+/** Only the preparation is repeated, and never a run. */
 async function prepareWithRetries(slot: number): Promise<Prepared> {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -65,14 +63,11 @@ async function waitedRun(pair: Pair, number: number): Promise<TimedResult> {
 }
 
 /** Returns the differences, and the lines that describe the pair. */
-async function judge(
-  pair: Pair,
-  earlierTries: number
-): Promise<{ summary: string; differences: string[]; notes: string[] }> {
+async function judge(pair: Pair): Promise<{ summary: string; differences: string[]; notes: string[] }> {
   const runs = [
-    waitedRun(pair, 3 * earlierTries + 1),
-    waitedRun(pair, 3 * earlierTries + 2),
-    JUDGED === 'wait' ? waitedRun(pair, 3 * earlierTries + 3) : runOnce(pair, 'advance')
+    waitedRun(pair, 1),
+    waitedRun(pair, 2),
+    JUDGED === 'wait' ? waitedRun(pair, 3) : runOnce(pair, 'advance')
   ]
   await Promise.allSettled(runs)
   const [first, second, judged] = await Promise.all(runs)
@@ -106,25 +101,19 @@ t.test('advancing the clock has the same result as waiting', { skip, timeout: ti
   if (!(Number(CLUSTERS) >= 1)) throw new Error('CLUSTERS must be a positive number')
   const selected = pairs.filter(isSelected)
   const failed: string[] = []
-  const repeated: string[] = []
   async function report(pair: Pair): Promise<void> {
-    const tries: string[][] = []
-    do {
-      const { summary, differences, notes } = await judge(pair, tries.length)
-      tries.push(differences)
-      t.comment(`${pair.name}, try ${tries.length}: ${summary}`)
-      for (const line of [...differences, ...notes]) t.comment(`  ${line}`)
-    } while (tries.length < triesMax && recurringDifferences(tries).length > 0)
-    if (tries.length > 1) repeated.push(pair.name)
-    if (!t.strictSame(recurringDifferences(tries), [], pair.name)) failed.push(pair.name)
+    const { summary, differences, notes } = await judge(pair).catch((error: Error) => ({
+      summary: 'a run failed',
+      differences: [error.message],
+      notes: []
+    }))
+    const isSame = differences.length === 0
+    t.ok(isSame, `${pair.name}: ${summary}`, { diagnostic: false })
+    if (!isSame) failed.push(pair.name)
+    for (const line of [...differences, ...notes]) t.comment(`  ${line}`)
   }
-  const reportError = ({ name }: Pair, error: Error): void => {
-    t.fail(`${name}: a run failed: ${error.message}`)
-    failed.push(name)
-  }
-  await Promise.all(selected.map(pair => report(pair).catch(error => reportError(pair, error))))
+  await Promise.all(selected.map(report))
   t.ok(selected.length > 0, 'at least one pair is selected')
   t.comment(`${selected.length - failed.length} of ${selected.length} pairs pass`)
-  if (repeated.length > 0) t.comment(`${repeated.length} differed at their first try: ${repeated.join(', ')}`)
   if (failed.length > 0) t.comment(`failed: ${failed.join(', ')}`)
 })

@@ -1,7 +1,7 @@
 // Tests that the comparison of an advanced run with two waited ones can fail, and tolerates what it should.
 
 import t from 'tap'
-import { compare, recurringDifferences } from '../e2e/advance-equals-waiting/compare.js'
+import { compare } from '../e2e/advance-equals-waiting/compare.js'
 
 const change = (what, atS, ...causes) => ({ what, atMs: 1000 * atS, causes })
 const lost = (atS, ...causes) => change('lost', atS, ...causes)
@@ -29,11 +29,3 @@ for (const [title, row] of Object.entries(rows)) {
   const kinds = compare(first, second, judged).differences.map(text => text.split(':')[0])
   t.strictSame(kinds, row[3], title)
 }
-
-t.test('a difference recurs if every try has it, at any time', async t => {
-  const late = (at: string) => `time: worker-1 is NotReady at ${at} s (20.0 s and 21.5 s when waiting)`
-  const missing = 'missing cause of an election: a leader stepped down'
-  t.strictSame(recurringDifferences([[late('30.0'), missing], [missing, late('9.1')], [late('31.2')]]), [late('30.0')])
-  t.strictSame(recurringDifferences([[missing], [late('30.0')]]), [])
-  t.strictSame(recurringDifferences([[missing]]), [missing])
-})

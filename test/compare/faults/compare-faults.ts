@@ -1,5 +1,4 @@
-// Runs the probes on upstream and on kabuki, and prints those that differ. On threads, chance moves some delays, so a
-// difference that is not known fails the run only if a second run shows it too.
+// Runs the probes on upstream and on kabuki, and prints those that differ.
 //
 // - `--only REGEXP` selects experiments by name, and `--jobs` says how many clusters run at a time.
 // - `--recorded` uses upstream's recorded results instead of its programs.
@@ -73,7 +72,6 @@ export async function compareFaults(args: string[]): Promise<boolean> {
     values.recorded || (await runAll(selected, jobs, onUpstream, (...run) => addRun(recording, ...run)))
 
   const counts = { matches: 0, known: 0, differs: 0 }
-  const differing = new Map<string, Experiment>()
   const onKabuki: Runner = (experiment, onStarted) =>
     Probes.run(
       experiment,
@@ -92,7 +90,6 @@ export async function compareFaults(args: string[]): Promise<boolean> {
           ? 'known'
           : 'differs'
       counts[verdict]++
-      if (verdict === 'differs') differing.set(name, experiment)
       if (verdict === 'matches' && !values.verbose) continue
       console.log(`${verdict}: ${name}`)
       for (const run of new Set(runs.map(run => JSON.stringify(run)))) console.log(`  upstream  ${run}`)
@@ -101,14 +98,5 @@ export async function compareFaults(args: string[]): Promise<boolean> {
   })
   const total = counts.matches + counts.known + counts.differs
   console.log(`${counts.matches} of ${total} probes match: ${counts.known} known differences, ${counts.differs} others`)
-  const repeated = values.sim ? [] : [...new Set(differing.values())]
-  const hasRunAgain = await runAll(repeated, jobs, onKabuki, (experiment, results) => {
-    for (const [name] of [...differing].filter(([, owner]) => owner === experiment)) {
-      const matches = matchesSomeRun(results[name], recording.probes[name] ?? [])
-      if (matches) differing.delete(name)
-      console.log(`${matches ? 'matches' : 'differs'} in a second run: ${name}`)
-      console.log(`  kabuki    ${JSON.stringify(results[name])}`)
-    }
-  })
-  return hasUpstreamRun && hasKabukiRun && hasRunAgain && differing.size === 0
+  return hasUpstreamRun && hasKabukiRun && counts.differs === 0
 }

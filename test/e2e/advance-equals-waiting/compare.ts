@@ -73,9 +73,3 @@ export function compare(first: Result, second: Result, judged: Result): Verdict 
   }
   return { judgedCount, differences, varies }
 }
-
-/** Returns the differences of the first try that every later try has too, whatever their times. */
-export function recurringDifferences([first = [], ...later]: readonly (readonly string[])[]): string[] {
-  const withoutTimes = (text: string): string => text.replace(/-?\d+\.\d s/g, '')
-  return first.filter(text => later.every(differences => differences.map(withoutTimes).includes(withoutTimes(text))))
-}

@@ -2,8 +2,6 @@
 
 import t from 'tap'
 import { compareCell, isAffected } from './cells.js'
-import type { Cell } from './judge-column.js'
-import { differingAgain, newDifferencesIn } from './known-differences.js'
 
 const endS = 150
 const cases = [
@@ -27,14 +25,4 @@ for (const [name, runs, result, verdict] of cases)
 t.test('a fault changes something only if it does so in every run', async t => {
   t.ok(isAffected([{ a: 50 }, { a: 60 }], [{ a: 10 }], endS))
   t.notOk(isAffected([{ a: 50 }, { a: 11 }], [{ a: 10 }], endS))
-})
-
-t.test('a difference fails the check if it is not listed and a second run shows it too', async t => {
-  const cell = (row, column, verdict = 'differs') => ({ row, column, verdict, counts: true }) as Cell
-  const lasting = cell('running', 'kubelet killed')
-  const racing = cell('job', 'kubelet killed')
-  const first = newDifferencesIn([lasting, racing, cell('running', 'node rebooted')], 'threads')
-  t.strictSame(first, [lasting, racing])
-  const second = [{ ...lasting }, cell('job', 'kubelet killed', 'matches'), cell('job', 'kubelet paused')]
-  t.strictSame(differingAgain(first, second), [lasting])
 })

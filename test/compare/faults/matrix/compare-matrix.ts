@@ -1,5 +1,5 @@
 // Runs the matrix on kabuki, and prints the cells that differ from upstream's recorded runs. It fails if one of them
-// is not a known difference. On threads, some cells depend on a race, so such a cell must also differ in a second run.
+// is not a known difference.
 //
 // - `--only REGEXP` selects columns by name, and `--jobs` says how many clusters run at a time.
 // - `--sim` runs kabuki in the simulator, with `--seed`.
@@ -19,7 +19,7 @@ import { requireUpstream, runOnUpstream } from '../record-upstream.js'
 import { type Runner, runAll } from '../run-all.js'
 import { baseline, type Column, columns, needsPrograms } from './columns.js'
 import { type Cell, columnResultsOf, judgeColumn } from './judge-column.js'
-import { differingAgain, type Host, isDifference, isKnownDifference, newDifferencesIn } from './known-differences.js'
+import { isKnownDifference } from './known-differences.js'
 import { type ColumnResults, isRecorded, readRuns, runsMin, writeRuns } from './recording.js'
 import { experimentOf } from './run-column.js'
 import { isSealed } from './sealed.js'
@@ -55,19 +55,22 @@ function withCache(folder: string | undefined, run: Runner): Runner {
   }
 }
 
-/** `lasting` has the cells that make the run fail. The counts are those of the first run. */
-function report(cells: readonly Cell[], lasting: readonly Cell[], host: Host): void {
-  for (const cell of cells.filter(isDifference)) {
-    const unlisted = lasting.includes(cell) ? 'differs' : 'differs in one of two runs'
-    const verdict = isKnownDifference(cell, host) ? 'differs as known' : unlisted
+/** Returns whether only known cells differ. */
+function report(cells: readonly Cell[], host: 'simulator' | 'threads'): boolean {
+  const differing = cells.filter(
+    ({ verdict, counts, column }) => verdict === 'differs' && (counts || column === baseline)
+  )
+  const unknown = differing.filter(cell => !isKnownDifference(cell, host))
+  for (const cell of differing) {
+    const verdict = unknown.includes(cell) ? 'differs' : 'differs as known'
     console.log([`${verdict}: ${cell.row}, ${cell.column}`, ...cell.details].join('\n  '))
   }
   const counted = cells.filter(({ counts }) => counts)
   const countOf = (wanted: Cell['verdict']): number => counted.filter(({ verdict }) => verdict === wanted).length
   const verdicts = `${countOf('matches')} match, ${countOf('varies')} vary on upstream, ${countOf('differs')} differ`
   console.log(`The fault changes something in ${counted.length} of ${cells.length} cells: ${verdicts}`)
-  console.log(`Differences that are not in ${host}-differences.txt: ${newDifferencesIn(cells, host).length}`)
-  console.log(`Of those, differences in every run: ${lasting.length}`)
+  console.log(`Differences that are not in ${host}-differences.txt: ${unknown.length}`)
+  return unknown.length === 0
 }
 
 export async function compareMatrix(args: string[]): Promise<boolean> {
@@ -86,27 +89,14 @@ export async function compareMatrix(args: string[]): Promise<boolean> {
     return Probes.run(experiment, plane, onStarted)
   }
   const results = new Map<string, ColumnResults>()
-  const runColumns = (some: readonly Column[], run: Runner): Promise<boolean> =>
-    runAll(some.map(experimentOf), jobs, run, ({ name }, columnResults) => {
-      results.set(name, columnResultsOf(name, columnResults))
-      console.log(`ran: ${name}`)
-    })
-  const judge = (): Cell[] =>
-    recorded
-      .filter(({ name }) => results.has(name))
-      .flatMap(column => judgeColumn(column, results, values.sim))
-      .filter(cell => isSealed(cell) === values.sealed)
-
-  const hasRun = await runColumns([...new Set([columns[0], ...recorded])], withCache(values.cache, onKabuki))
+  const experiments = [...new Set([columns[0], ...recorded])].map(experimentOf)
+  const hasRun = await runAll(experiments, jobs, withCache(values.cache, onKabuki), ({ name }, columnResults) => {
+    results.set(name, columnResultsOf(name, columnResults))
+  })
   if (!results.has(baseline)) return false
-  const host = values.sim ? 'simulator' : 'threads'
-  const cells = judge()
-  const unlisted = newDifferencesIn(cells, host)
-  // A seed gives the same run again, and the cache would too. Most sealed cells that differ are not listed.
-  const canRepeat = !values.sim && values.cache === undefined && !values.sealed
-  const repeated = recorded.filter(({ name }) => canRepeat && unlisted.some(({ column }) => column === name))
-  const hasRunAgain = await runColumns(repeated, onKabuki)
-  const lasting = differingAgain(unlisted, judge())
-  report(cells, lasting, host)
-  return lasting.length === 0 && hasRun && hasRunAgain && recorded.length === selected.length
+  const cells = recorded
+    .filter(({ name }) => results.has(name))
+    .flatMap(column => judgeColumn(column, results, values.sim))
+  const reported = cells.filter(cell => isSealed(cell) === values.sealed)
+  return report(reported, values.sim ? 'simulator' : 'threads') && hasRun && recorded.length === selected.length
 }
