@@ -15,7 +15,7 @@ import { RunEventPrinter } from '../format/actor-event-printer.js'
 import { TraceFile } from '../format/trace-file.js'
 import { violationLines } from '../format/user-actors-failure.js'
 import { Interruption } from '../interrupt-signals.js'
-import { write, writeJson } from '../output.js'
+import { write, writeData, writeJson } from '../output.js'
 
 export interface RunOptions {
   readonly for?: number
@@ -38,7 +38,9 @@ export async function run(file: string, options: RunOptions): Promise<void> {
   const settleMs = strikes > 0 || system.hasEventually ? system.settleMs : 0
   const printLine = (line: string): void => void (options.output === 'text' && write(`${line}\n`))
   const trace = options.trace === undefined ? undefined : new TraceFile(options.trace, `kabuki run ${system.name}`)
-  const lines = new RunEventPrinter(system.addresses, printLine, options)
+  // The actors' logs are the user's text, so commands in them get no prefix.
+  const printLog = (line: string): void => void (options.output === 'text' && writeData(`${line}\n`))
+  const lines = new RunEventPrinter(system.addresses, printLog, options)
   const faultsText = strikes === 0 ? 'without faults' : `with ${formatCount(strikes, 'fault')} from seed ${seed}`
   const settleText = settleMs === 0 ? '' : `, then ${formatDuration(settleMs)} to settle`
   printLine(`${describeSystem(system)}: ${formatDuration(forMs)} ${faultsText}${settleText}. Ctrl-C stops it early.`)
