@@ -1,5 +1,7 @@
 // Makes the commands in hints work when they are pasted. If `npx` or `npm start` started kabuki, it is not on the PATH.
 
+import { wrapText } from '../lib/runtime/std/index.js'
+
 /** A sentence such as "kabuki is up" is no command, so only these words can follow the program's name in a hint. */
 const commandNames =
   `up down status dashboard scrape-config kubectl node image controller store member chaos study clock
@@ -14,3 +16,9 @@ const npmScript = /^['"]?kabuki\b|(kabuki|launcher)\.js up/
 /** Without `--no-install`, a command that is pasted in another folder would fetch somebody else's package. */
 export const withNpxPrefix = (text: string, script = process.env.npm_lifecycle_script ?? ''): string =>
   npmScript.test(script) ? text.replace(suggestedCommand, '$1npx --no-install kabuki ') : text
+
+/** Wraps text in which commands stand in backticks. They get their prefix first, so that its width counts. */
+export function wrapHints(text: string, width: number): string {
+  const prefixed = text.replace(/`[^`\n]*`/g, command => withNpxPrefix(command))
+  return wrapText(prefixed, width)
+}

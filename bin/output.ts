@@ -3,8 +3,8 @@
 
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
-import { toPrintable, wrapText } from '../lib/runtime/std/index.js'
-import { withNpxPrefix } from './npx-prefix.js'
+import { toPrintable } from '../lib/runtime/std/index.js'
+import { withNpxPrefix, wrapHints } from './npx-prefix.js'
 
 const widthDefault = 80 // Some terminals report no width.
 const closedOutputCodes = ['EPIPE', 'EIO', 'ERR_STREAM_DESTROYED'] // EIO means that the terminal was closed.
@@ -31,7 +31,7 @@ export function handleOutputErrors(): void {
 
 /** Text stays unwrapped in a pipe, so that it can be searched. */
 export const wrapOnTerminal = (text: string, { isTTY, columns }: NodeJS.WriteStream = process.stdout): string =>
-  isTTY ? wrapText(text, columns || widthDefault) : text
+  isTTY ? wrapHints(text, columns || widthDefault) : text
 
 /** Prints an error on stderr. */
 export function printError(error: unknown, onWritten?: () => void): void {

@@ -1,6 +1,7 @@
 // Shows a long command's progress on stderr: one updating line on a terminal, and occasional plain lines elsewhere.
 
-import { toPrintableLine, truncateToWidth, wrapText } from '../lib/runtime/std/index.js'
+import { toPrintableLine, truncateToWidth } from '../lib/runtime/std/index.js'
+import { wrapHints } from './npx-prefix.js'
 import { writeError } from './output.js'
 
 const printIntervalMs = 10_000
@@ -26,7 +27,7 @@ export class Progress {
   /** Prints a line that stays. */
   notice(text: string): void {
     this.end()
-    writeError(`${wrapText(toPrintableLine(text), widthDefault - 2).replaceAll('\n', '\n  ')}\n`)
+    writeError(`${wrapHints(toPrintableLine(text), widthDefault - 2).replaceAll('\n', '\n  ')}\n`)
   }
 
   end(): void {

@@ -3,8 +3,9 @@
 import { warningLine } from '../../lib/faults/index.js'
 import { advanceClockInSteps, type ClockParams, type ClockResponse } from '../../lib/hosts/threads/index.js'
 import { fineStepMs } from '../../lib/runtime/actor/index.js'
-import { formatDuration, wrapText } from '../../lib/runtime/std/index.js'
+import { formatDuration } from '../../lib/runtime/std/index.js'
 import { Interruption } from '../interrupt-signals.js'
+import { wrapHints } from '../npx-prefix.js'
 import { Progress } from '../progress.js'
 import { type CommandOptions, callCluster, printResult } from './control-client.js'
 
@@ -28,7 +29,7 @@ export async function advanceClock(advanceMs: number, options: CommandOptions): 
   progress.end()
   const steps = `time passed in steps of ${formatDuration(response.stepMs)}, so a shorter timer fired once in each`
   const notes = [...(response.stepMs > fineStepMs ? [steps] : []), ...response.warnings.map(warningLine)]
-  printResult(options, response, [formatClock(response), ...notes.map(note => wrapText(note, lineWidth))].join('\n'))
+  printResult(options, response, [formatClock(response), ...notes.map(note => wrapHints(note, lineWidth))].join('\n'))
 }
 
 const formatClock = ({ clusterTime, timeScale }: ClockResponse): string =>

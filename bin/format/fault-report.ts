@@ -4,7 +4,8 @@
 import { type Problem, selectProblems } from '../../lib/kubernetes/health/index.js'
 import type { FaultImpact, Sentence } from '../../lib/observability/history/story/index.js'
 import { abbreviateLongWords, formatDurationUs } from '../../lib/observability/history/story/index.js'
-import { firstLines, toPrintableLine, wrapText } from '../../lib/runtime/std/index.js'
+import { firstLines, toPrintableLine } from '../../lib/runtime/std/index.js'
+import { wrapHints } from '../npx-prefix.js'
 
 const timeWidth = 10
 const widthDefault = 80
@@ -30,7 +31,7 @@ export class FaultReportLines {
     for (const sentence of fresh) this.#printed.add(keyOf(sentence))
     const width = (process.stdout.columns || widthDefault) - timeWidth - 2
     return fresh.map(({ atUs, text }) => {
-      const lines = wrapText(toPrintableLine(abbreviateLongWords(text)), width).replaceAll(
+      const lines = wrapHints(toPrintableLine(abbreviateLongWords(text)), width).replaceAll(
         '\n',
         `\n${' '.repeat(timeWidth + 2)}`
       )

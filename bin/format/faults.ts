@@ -10,13 +10,8 @@ import {
   warningLine
 } from '../../lib/faults/index.js'
 import { machineOf } from '../../lib/runtime/actor/index.js'
-import {
-  firstLines,
-  formatDuration,
-  formatWrappedList,
-  toPrintableLine,
-  wrapText
-} from '../../lib/runtime/std/index.js'
+import { firstLines, formatDuration, formatWrappedList, toPrintableLine } from '../../lib/runtime/std/index.js'
+import { wrapHints } from '../npx-prefix.js'
 
 const labelWidth = 13
 const listedMax = 40 // Limits the machines and pods shown; `-o json` lists all.
@@ -89,7 +84,7 @@ function faultLines(
       : [`ends in ${formatDuration(Math.max(0, untilMs - nowMs))}`]),
     ...warnings.map(warningLine)
   ]
-  const [first = '', ...rest] = wrapText(toPrintableLine([`${id}: ${text}`, ...notes].join('; ')), width - 2).split(
+  const [first = '', ...rest] = wrapHints(toPrintableLine([`${id}: ${text}`, ...notes].join('; ')), width - 2).split(
     '\n'
   )
   return [first, ...rest.map(line => `  ${line}`)]

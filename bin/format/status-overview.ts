@@ -17,9 +17,9 @@ import {
   formatDuration,
   formatWrappedList,
   toPrintableLine,
-  truncateToWidth,
-  wrapText
+  truncateToWidth
 } from '../../lib/runtime/std/index.js'
+import { wrapHints } from '../npx-prefix.js'
 import { renderExternalNodes } from './external-nodes.js'
 
 const labelWidth = 13
@@ -68,7 +68,7 @@ export function renderOverview(status: ClusterStatusReport, width = 80, dataDir 
     ...missingLines(status, width - labelWidth, dataDir).map(
       (text, at) => (at === 0 ? 'missing' : '').padEnd(labelWidth) + text
     ),
-    ...(hint === undefined ? [] : wrapText(hint, width - labelWidth).split('\n')).map(
+    ...(hint === undefined ? [] : wrapHints(hint, width - labelWidth).split('\n')).map(
       (text, at) => (at === 0 ? 'hint' : '').padEnd(labelWidth) + text
     ),
     '',
@@ -109,13 +109,13 @@ function faultLines({ faults = [] }: ClusterStatus, width: number): string[] {
   return [
     ...lines,
     ...more,
-    ...warningLines(faults).flatMap(line => wrapText(toPrintableLine(line), width).split('\n'))
+    ...warningLines(faults).flatMap(line => wrapHints(toPrintableLine(line), width).split('\n'))
   ]
 }
 
 function problemLines(problems: readonly Problem[], width: number, dataDir: string): string[] {
   const linesOf = (text: string): string[] =>
-    wrapText(toPrintableLine(text), width - indent.length)
+    wrapHints(toPrintableLine(text), width - indent.length)
       .split('\n')
       .map(line => (line.startsWith('`') ? line : truncateToWidth(line, width - indent.length)))
   const lines = selectProblems(problems, problemsMax).flatMap(({ text, detail, resume }) => {

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { renderOverview } from '../../bin/format/status-overview.js'
+import { withNpxPrefix } from '../../bin/npx-prefix.js'
 import { addDataDirToCommands, kabukiCommand, quoteShellArg } from '../../lib/hosts/threads/index.js'
 import type { ActorLine, ClusterStatusReport } from '../../lib/kubernetes/health/index.js'
 import {
@@ -168,5 +169,14 @@ worker-2    up       kubelet (restarted 2 times), 2 pods`
     crowded,
     /worker-19 is down\n +Pod default\/web: CrashLoopBackOff\n +and 81 more/,
     'no kind of problem hides another'
+  )
+})
+
+t.test('under npx, the status overview leaves room for the prefix of its commands', async t => {
+  t.intercept(process, 'env', { value: { ...process.env, npm_lifecycle_script: 'kabuki' } })
+  const problems = [{ subject: '', level: 'bad', text: 'worker-1 is held down', resume: 'worker-1' }] as const
+  t.match(
+    withNpxPrefix(renderOverview({ ...healthy, problems })),
+    'worker-1 is held down:\n               `npx --no-install kabuki chaos resume worker-1`\n'
   )
 })

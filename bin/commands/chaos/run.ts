@@ -3,7 +3,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import { warningLine } from '../../../lib/faults/index.js'
-import { formatCount, formatDuration, wrapText } from '../../../lib/runtime/std/index.js'
+import { formatCount, formatDuration } from '../../../lib/runtime/std/index.js'
 import { formatProbeReport } from '../../../lib/tools/chaos/probe/index.js'
 import { type ChaosRound, type LiveProbe, LiveRun, observeRun } from '../../../lib/tools/chaos/runner/index.js'
 import {
@@ -23,6 +23,7 @@ import {
 import { formatTable } from '../../format/table.js'
 import { writeTrace } from '../../format/trace-file.js'
 import { Interruption } from '../../interrupt-signals.js'
+import { wrapHints } from '../../npx-prefix.js'
 import { exitWhenWritten, printError, write, writeJson } from '../../output.js'
 import { Progress } from '../../progress.js'
 import { readAcceptedIds, replayCommand, writeAcceptedIds } from '../findings.js'
@@ -181,7 +182,7 @@ function verdictLines(
     : 'all faults are healed; add --check to check the API’s guarantees'
   const ending =
     undecidedReason !== undefined
-      ? [wrapText(`${undecidedReason}; all faults are healed`, 80)]
+      ? [wrapHints(`${undecidedReason}; all faults are healed`, 80)]
       : accepted.length > 0
         ? ['passed: there is no new finding; all faults are healed']
         : [...(workloadCount > 0 ? [recoveredLine] : []), successLine]
@@ -196,7 +197,7 @@ function verdictLines(
     ...run.excused.flatMap(({ guarantee, excerpt }) => [`not counted: ${guarantee}`, indent(excerpt)]),
     ...acceptedLines(accepted),
     ...[...files, debugFiles ?? []].flat().map(file => `saved: ${file}`),
-    ...run.warnings.map(warning => wrapText(warningLine(warning), 80)),
+    ...run.warnings.map(warning => wrapHints(warningLine(warning), 80)),
     ...(findings.length === 0 ? ending : [`FAILED: ${formatCount(findings.length, 'finding')}; all faults are healed`])
   ]
 }

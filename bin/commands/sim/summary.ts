@@ -1,7 +1,7 @@
 // Formats the results of a search of built-in workloads as text.
 
 import { quoteShellArg } from '../../../lib/hosts/threads/index.js'
-import { firstLines, formatCount, formatDuration, formatWrappedList, wrapText } from '../../../lib/runtime/std/index.js'
+import { firstLines, formatCount, formatDuration, formatWrappedList } from '../../../lib/runtime/std/index.js'
 import { countViolations } from '../../../lib/tools/checkers/index.js'
 import { formatLink } from '../../../lib/tools/dashboard/playground/index.js'
 import {
@@ -23,6 +23,7 @@ import {
   workloads
 } from '../../../lib/tools/sim-command/workloads/index.js'
 import { formatTable } from '../../format/table.js'
+import { wrapHints } from '../../npx-prefix.js'
 
 const strikesShownMax = 40
 const failingShownMax = 20 // The maximum number of failing seeds listed for each workload.
@@ -118,7 +119,7 @@ function batchLines({ lot: batch, results, crashed, rare }: BatchResult): string
   for (const result of failing.slice(0, failingShownMax)) {
     lines.push(
       `${result.violations.length > 0 ? 'fails' : 'no verdict'}: ${replayCommandOf({ workload, seed: result.seed, options })}`,
-      ...reasonLines(result).map(reason => wrapText(reason, width - 2).replace(/^/gm, '  '))
+      ...reasonLines(result).map(reason => wrapHints(reason, width - 2).replace(/^/gm, '  '))
     )
   }
   if (failing.length > failingShownMax) lines.push(`and ${failing.length - failingShownMax} more`)
@@ -199,12 +200,12 @@ function failureReportLines({ original, shrunk, files }: FailureReport): string[
   const shortest = excerpts.sort((a, b) => a.length - b.length)[0] ?? finalResult.unknown ?? ''
   return [
     `${replayCommandOf(original)}`,
-    wrapText(
+    wrapHints(
       `shrunk in ${formatCount(runs, 'run')} to ${sizeOf(finalResult)}${isDone ? '' : ' (raise --shrink to go further)'}:`,
       width
     ),
     `  ${replayCommandOf(shrunk.case)}`,
-    wrapText(outcomeOf(finalResult), width),
+    wrapHints(outcomeOf(finalResult), width),
     indent(shortest),
     ...(finalResult.strikes.length === 0 ? [] : ['faults (numbered for --strikes):', ...strikeLines(finalResult)]),
     ...files.map(file => `see ${file}`)

@@ -8,9 +8,9 @@ import {
   isInnerProcess,
   notifyReady
 } from '../../../lib/hosts/threads/namespaces/index.js'
-import { wrapText } from '../../../lib/runtime/std/index.js'
 import { Interruption } from '../../interrupt-signals.js'
 import { printVersionHints } from '../../kubernetes-version-hints.js'
+import { wrapHints } from '../../npx-prefix.js'
 import { printError, wrapOnTerminal, write, writeError } from '../../output.js'
 import { runUserProgramOrReport } from '../../run-with-kubeconfig.js'
 import { printResult } from '../control-client.js'
@@ -31,7 +31,7 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
   const cluster = await Cluster.start({ ...(await clusterOptionsOf(options)), onProgress: progress, signal })
   const warning = ignoredModeWarning(cluster.kubeconfig)
   if (warning !== undefined) writeError(`${wrapOnTerminal(`warning: ${warning}`, process.stderr)}\n`)
-  printVersionHints(cluster, text => writeError(`${wrapText(text, 80)}\n`))
+  printVersionHints(cluster, text => writeError(`${wrapHints(text, 80)}\n`))
   await cluster.ready(progress).catch(async error => {
     await cluster.stop()
     throw error

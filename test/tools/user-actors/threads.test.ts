@@ -179,6 +179,14 @@ t.test('changes to published state are printed only with --show-changes', { time
   t.match(run('--show-changes'), /a\/counter +shows count=1\n(.*client +timeout\n)*.*shows count=2\n/)
 })
 
+t.test("under npx, hints get the prefix and the actors' logs do not", { timeout }, async t => {
+  const file = systemFile('hint.js', "ctx.log('see `kabuki status`')", "!(facts['a/counter'].count > 2)")
+  const env = { ...process.env, npm_lifecycle_script: 'kabuki' }
+  const { stdout } = spawnSync(process.execPath, [command, 'run', file, '--for', '1m'], { encoding: 'utf8', env })
+  t.match(stdout, 'see `kabuki status`')
+  t.match(stdout, 'try next: npx --no-install kabuki sim ')
+})
+
 t.test('a flood of log lines is truncated, with a count of the omitted lines', async t => {
   const lines: string[] = []
   const printer = new RunEventPrinter(['a/x'], line => lines.push(line))
