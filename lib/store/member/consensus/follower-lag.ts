@@ -40,16 +40,14 @@ export class FollowerLag {
     }
   }
 
-  /**
-   * Call this after each batch. It samples in real time, because a follower cannot respond during a step of an advance.
-   */
-  observe({ realMs, nowMs }: Pick<MemberContext, 'realMs' | 'nowMs'>): void {
-    if (realMs - this.#sampledMs < sampleIntervalMs) return
+  /** Call this after each batch. An advance causes no lag, because it takes a step only when the followers are idle. */
+  observe({ nowMs }: Pick<MemberContext, 'nowMs'>): void {
+    if (nowMs - this.#sampledMs < sampleIntervalMs) return
     const { raft } = this.#deps
     const isBehind = raft.isLeader && this.#isAnyVoterBehind()
     this.#samplesBehind = isBehind ? this.#samplesBehind + 1 : 0
     if (this.#samplesBehind >= samplesBehindMin) this.#laggedMs = nowMs
-    this.#sampledMs = realMs
+    this.#sampledMs = nowMs
     this.#sampledCommit = raft.isLeader ? raft.commit : 0
     this.current = nowMs - this.#laggedMs < reportMs ? this.#report : undefined
   }
