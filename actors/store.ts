@@ -45,6 +45,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
   ports: [disk, cryptoPort],
   mailboxMax: 100_000,
   backgroundTimers: ['wake', 'commitNotifications'] satisfies MemberTimer[],
+  exactTimers: ['heartbeatMissed'] satisfies MemberTimer[],
 
   init(ctx, config) {
     const state: StoreState = {
@@ -188,7 +189,8 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
       member.placement.retry(ctx)
     },
     continueBatch: () => undefined, // The runtime calls `settled` after this turn.
-    heartbeatOverdue: () => undefined, // This timer only shortens the steps of an advance.
+    heartbeatMissed: () => undefined, // This timer and the next only shorten the steps of an advance.
+    heartbeatOverdue: () => undefined,
     earlyCampaign: (ctx, { member }) => member?.elections.campaignIfLeaderless(ctx),
     commitNotifications: (ctx, { member }) => member?.outbox.sendDueNotifications(ctx),
     resumeWatches: (ctx, { member }) => member?.watches.resumeThrottled(ctx),

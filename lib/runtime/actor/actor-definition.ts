@@ -299,6 +299,8 @@ export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
    * The short timers that run even in an idle cluster. An advance does not shorten its steps for them.
    */
   readonly backgroundTimers?: readonly string[]
+  /** An advance ends a step exactly when one of these timers is due. That is slow, so they must not repeat for ever. */
+  readonly exactTimers?: readonly string[]
   /**
    * If set, an advance moves neither the monotonic clock of this actor nor that of its ports. It is for actors that
    * observe the cluster, and are not part of it.

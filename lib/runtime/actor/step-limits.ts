@@ -7,6 +7,8 @@ import { neverMs, type Wait } from './pending-deadlines.js'
 export interface StepLimits {
   /** When the first short wait ends, such as that of a retry, on the host's monotonic clock. */
   readonly briefDueMs: number
+  /** When the first of the actors' `exactTimers` is due. */
+  readonly exactDueMs: number
   /** Whether an actor waits for a reply under a timeout, or a fault has changed the length of its timers. */
   readonly isDisturbed: boolean
   /** The actor that has waited longest for real I/O. Its timeouts, and those of its callers, must not be shortened. */
@@ -25,6 +27,7 @@ const briefWaitMsMax = 1_000
 /** Paused actors do nothing, and those that keep real time do not notice a step, so neither counts. */
 export function stepLimitsOf(actors: ReadonlyMap<string, ActorEntry>): StepLimits {
   let briefDueMs = neverMs
+  let exactDueMs = neverMs
   let isDisturbed = false
   let awaitingIo: string | undefined
   let ioSinceMs = neverMs
@@ -37,6 +40,7 @@ export function stepLimitsOf(actors: ReadonlyMap<string, ActorEntry>): StepLimit
     for (const wait of cell.waits.on('monotonic')) {
       if (isBrief(wait) && !cell.actor.backgroundTimers?.includes(wait.name))
         briefDueMs = Math.min(briefDueMs, wait.atMs)
+      if (cell.actor.exactTimers?.includes(wait.name)) exactDueMs = Math.min(exactDueMs, wait.atMs)
       if (!isRequest(wait)) continue
       isDisturbed = true
       const sinceMs = wait.atMs - cell.waits.toHostMs(wait.delayMs)
@@ -45,7 +49,7 @@ export function stepLimitsOf(actors: ReadonlyMap<string, ActorEntry>): StepLimit
       ioSinceMs = sinceMs
     }
   }
-  return { briefDueMs, isDisturbed, awaitingIo, ioSinceMs, portTurns }
+  return { briefDueMs, exactDueMs, isDisturbed, awaitingIo, ioSinceMs, portTurns }
 }
 
 const isBrief = ({ kind, delayMs }: Wait): boolean =>

@@ -481,12 +481,12 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
     if (this.#isTickScheduled || !this.#startupBuffer.isEmpty || this.#network.isAwaitingRoute) return
     // A timer that is due already continues some work, as when a long list is sent in parts.
     if (dueMs <= this.nowMs()) return
-    const { briefDueMs, isDisturbed, ioSinceMs, portTurns } = dispatcher.activities.stepLimits
+    const { briefDueMs, exactDueMs, isDisturbed, ioSinceMs, portTurns } = dispatcher.activities.stepLimits
     this.#stepStatus.publishIdle({
       clusterDueMs: dispatcher.dueMs('cluster'),
       monotonicDueMs: this.clock.toMachineMs(dueMs),
       briefDueMs: this.clock.toMachineMs(briefDueMs),
-      exactDueMs: this.clock.toMachineMs(this.#hostTimers.dueMs),
+      exactDueMs: this.clock.toMachineMs(Math.min(exactDueMs, this.#hostTimers.dueMs)),
       isDisturbed,
       ioSinceMs: this.clock.toMachineMs(ioSinceMs),
       portTurns

@@ -14,7 +14,8 @@ import type { StoreMemberProtocol } from './protocol.js'
 
 export type MemberTimer =
   | 'wake' // A Raft tick or a lease is due.
-  | 'heartbeatOverdue' // The clock is advancing, and the leader or all followers are silent.
+  | 'heartbeatMissed' // The clock is advancing, and the leader or all followers were silent in the last step.
+  | 'heartbeatOverdue' // The clock is advancing, and no leader is known, or its heartbeat is only just due.
   | 'continueBatch' // The last batch left work for another turn.
   | 'earlyCampaign' // The leader was reported dead, and this member may campaign early.
   | 'commitNotifications' // Delayed commit notifications are due.

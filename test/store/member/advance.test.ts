@@ -1,7 +1,9 @@
 // Tests a store member while the clock is advanced: Raft follows the steps, and what clients rely on does not.
 
 import t from 'tap'
-import { MemberHarness, peers, self, startLeader, startSingleMember } from './member-harness.js'
+import { stepLimitsOf } from '../../../lib/runtime/actor/step-limits.js'
+import { StepSizer } from '../../../lib/runtime/threads/clocks/step-size.js'
+import { acknowledgeUpTo, MemberHarness, peers, self, startLeader, startSingleMember } from './member-harness.js'
 
 const hourMs = 3_600_000
 
@@ -13,12 +15,23 @@ function hearFromLeader(harness: MemberHarness): void {
   harness.settle()
 }
 
-function startFollower(): MemberHarness {
-  const harness = new MemberHarness([self, ...peers])
+function startFollower(args = {}): MemberHarness {
+  const harness = new MemberHarness([self, ...peers], undefined, args)
   harness.tick(60)
   hearFromLeader(harness)
   harness.effects.length = 0
   return harness
+}
+
+/** Returns the times until the member's waits that limit the next step. */
+function pendingWaitsOf({ cell, nowMs }: MemberHarness) {
+  const { exactDueMs, briefDueMs } = stepLimitsOf(new Map([[self, { cell, turns: 0 } as any]]))
+  return { exactInMs: exactDueMs - nowMs, briefInMs: briefDueMs - nowMs, timerInMs: hourMs, isDisturbed: false }
+}
+
+function limitsSteps(harness: MemberHarness): boolean {
+  const { exactInMs, briefInMs } = pendingWaitsOf(harness)
+  return Number.isFinite(Math.min(exactInMs, briefInMs))
 }
 
 t.test('a leader sends one heartbeat in each step, however long it is', async t => {
@@ -44,31 +57,54 @@ t.test('a follower does not campaign if the heartbeat of a step comes late in re
   t.equal(countOf(harness, 'preVote'), 0)
 })
 
-t.test('a follower that has missed a heartbeat asks for short steps, and then campaigns', async t => {
-  const harness = startFollower()
-  const overdueTimer = () => harness.cell.waits.all().find(({ name }) => name === 'heartbeatOverdue')
-  harness.skip(hourMs)
-  let passedMs = 0
-  while (countOf(harness, 'preVote') === 0 && passedMs < 1_000) {
-    const { delayMs } = overdueTimer()
-    harness.skip(delayMs)
-    passedMs += delayMs
-  }
-  t.ok(passedMs >= 250 && passedMs <= 450, `the rest of the election timeout has passed (${passedMs} ms)`)
-  hearFromLeader(harness)
-  t.equal(overdueTimer(), undefined)
-})
+for (const [timing, heartbeatMs, args] of [
+  ["kabuki's", 200, {}],
+  ["etcd's", 100, { heartbeatIntervalMs: 100, electionTimeoutMs: 1_000 }]
+] as const)
+  t.test(`with ${timing} timing, a follower campaigns at the same time as when it waits`, async t => {
+    const waiting = startFollower(args)
+    while (countOf(waiting, 'preVote') === 0 && waiting.nowMs < 10_000) waiting.tick()
+    const advancing = startFollower(args)
+    const sizer = new StepSizer(1_000, 0)
+    // Other actors' retries have made the steps through short waits grow.
+    for (let step = 0; step < 50; step++) sizer.next(hourMs, { ...pendingWaitsOf(advancing), briefInMs: 1 })
+    advancing.skip(heartbeatMs + 10) // This step ends between two ticks.
+    while (countOf(advancing, 'preVote') === 0 && advancing.nowMs < 10_000)
+      advancing.skip(sizer.next(hourMs, pendingWaitsOf(advancing)).monotonicMs)
+    t.equal(countOf(advancing, 'preVote'), 1)
+    t.equal(Math.ceil(advancing.nowMs / 25) * 25, waiting.nowMs) // The harness waits 25 ms at a time.
+    t.equal(pendingWaitsOf(advancing).exactInMs, Number.POSITIVE_INFINITY, 'endless campaigns need no exact steps')
+    hearFromLeader(advancing)
+    t.notOk(limitsSteps(advancing))
+  })
 
 t.test('a leader asks for short steps until its heartbeat gets a response', async t => {
   const harness = startLeader()
-  const isOverdue = () => harness.cell.waits.all().some(({ name }) => name === 'heartbeatOverdue')
   harness.skip(1_000)
-  t.ok(isOverdue())
+  t.ok(limitsSteps(harness))
   const { term, round } = harness.sentRaftMessages().at(-1) as any
   harness.deliverRaft({ type: 'heartbeatResponse', from: peers[0], to: self, term, round } as any)
   harness.settle()
-  t.notOk(isOverdue())
+  t.notOk(limitsSteps(harness))
 })
+
+for (const [followers, isLagging] of [
+  [peers, false],
+  [[peers[0]], true]
+] as const)
+  t.test(`a leader reports ${isLagging ? 'a' : 'no'} lag if ${followers.length} of 2 followers keep up`, async t => {
+    const harness = startLeader()
+    let response: any
+    for (let step = 0; step < 5; step++) {
+      const id = harness.write('a')
+      harness.settle()
+      const { lastIndex } = harness.responseTo(harness.deliver('log', { index: 0 }))
+      for (const follower of followers) acknowledgeUpTo(harness, follower, lastIndex)
+      response = harness.responseTo(id)
+      harness.skip(1_000)
+    }
+    t.equal(response.lag !== undefined, isLagging)
+  })
 
 t.test('leases and the history keep real time', async t => {
   const harness = startSingleMember()

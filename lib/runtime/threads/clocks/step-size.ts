@@ -11,7 +11,8 @@ import { fineStepMs } from '../../actor/index.js'
 /** What the idle cluster waits for. A time is Infinity if there is no such wait. */
 export interface PendingWaits {
   /**
-   * The time until a slow link or disk delivers. Passing it would make that link or disk slower than its fault says.
+   * The time until a slow link or disk delivers, or an exact timer is due. Passing it would make that link or disk
+   * slower than its fault says.
    */
   readonly exactInMs: number
   /** The time until a short wait of an actor ends. */

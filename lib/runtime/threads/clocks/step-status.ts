@@ -10,7 +10,7 @@ export interface IdleThread {
   readonly monotonicDueMs: number
   /** When the first short wait of an actor ends. */
   readonly briefDueMs: number
-  /** When the first message on a slow link arrives, or the first save on a slow disk ends. */
+  /** When the first message on a slow link arrives, save on a slow disk ends, or exact timer of an actor is due. */
   readonly exactDueMs: number
   readonly isDisturbed: boolean
   /** When the oldest pending I/O began, or Infinity if there is none. */

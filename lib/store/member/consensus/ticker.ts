@@ -7,14 +7,16 @@
 // tick comes one interval later. So the member first reads its mailbox, where the leader's heartbeats may be waiting.
 //
 // A step of an advance counts only up to the next heartbeat, so a healthy store exchanges one in each step. A member
-// that has missed one, or its responses, sets a short timer, which makes the steps short, and so its election takes the
-// usual time.
+// that has missed one, or its responses, sets a timer that makes the steps short, and so its election takes the usual
+// time. The steps end exactly at its ticks until it gives up its leader, because followers that time out in the same
+// step would split the vote. Campaigns may never end, so they only get brief steps, which grow.
 
 import { fineStepMs } from '../../../runtime/actor/index.js'
 import type { Raft } from '../../raft/index.js'
 import type { MemberContext } from '../context.js'
 
-type TickTarget = Pick<Raft, 'tick' | 'idleTicks' | 'ticksToHeartbeat' | 'isLeader'>
+type TickTarget = Pick<Raft, 'tick' | 'idleTicks' | 'ticksToHeartbeat' | 'isLeader' | 'leader'>
+type StepTimer = 'heartbeatMissed' | 'heartbeatOverdue'
 type Clocks = Pick<MemberContext, 'nowMs' | 'skippedMs'>
 
 /** The member wakes at least this often, because the `wake` timer also drives other periodic work. */
@@ -40,7 +42,7 @@ export class Ticker {
   /** The ticks up to this time come from a step, so they are all delivered, unlike those of a stall. */
   #owedUntilMs = Number.NEGATIVE_INFINITY
   #hasHeardSinceStep = true
-  #isOverdueTimerSet = false
+  #stepTimer: StepTimer | undefined
   /** The time at which the `wake` timer fires, or Infinity if it is not set. */
   #wakeMs = Number.POSITIVE_INFINITY
 
@@ -96,7 +98,7 @@ export class Ticker {
   scheduleWake(ctx: MemberContext, otherWorkMs: number): void {
     const { nowMs } = ctx
     const wakeMs = Math.min(this.timeAfter(this.#raft.idleTicks + 1), otherWorkMs, nowMs + sleepMsMax)
-    this.#scheduleOverdue(ctx, Math.min(wakeMs, this.timeAfter(this.#heartbeatTicks)) - nowMs)
+    this.#limitSteps(ctx, Math.min(wakeMs, this.timeAfter(this.#heartbeatTicks)) - nowMs)
     const isSet = wakeMs > this.#wakeMs - slackMs && wakeMs < this.#wakeMs + postponedTicksMin * this.#tickMs
     if (isSet) return
     this.#wakeMs = wakeMs
@@ -107,17 +109,22 @@ export class Ticker {
     return this.timeAfter(1) <= this.#owedUntilMs + slackMs
   }
 
-  /** Returns the time, after discarding what a step has skipped beyond the next heartbeat. */
+  /**
+   * Returns the time, after discarding the ticks that a step has skipped beyond the next heartbeat. The rest of a tick
+   * stays, or all members would tick at the same moments from then on.
+   */
   #readClock({ nowMs, skippedMs }: Clocks): number {
     const stepMs = skippedMs - this.#skippedMs
     if (stepMs === 0) return nowMs
     const ticksMax = this.#raft.ticksToHeartbeat || Math.min(this.#heartbeatTicks, this.#raft.idleTicks + 1)
-    this.#lastTickMs += Math.max(0, Math.min(stepMs, nowMs - this.timeAfter(ticksMax)))
+    const excessMs = Math.max(0, nowMs - this.timeAfter(ticksMax))
+    const excessTicks = Math.min(Math.floor((excessMs + slackMs) / this.#tickMs), Math.ceil(stepMs / this.#tickMs))
+    this.#lastTickMs += excessTicks * this.#tickMs
     this.#owedUntilMs = Math.min(nowMs, this.timeAfter(ticksMax))
     this.#skippedMs = skippedMs
     this.#lastStepMs = nowMs
     // A short step sends no heartbeat, and so gets no response.
-    if (this.#owedUntilMs >= this.timeAfter(ticksMax)) this.#hasHeardSinceStep = false
+    if (this.#owedUntilMs + slackMs >= this.timeAfter(ticksMax)) this.#hasHeardSinceStep = false
     return nowMs
   }
 
@@ -127,10 +134,15 @@ export class Ticker {
     return !this.#hasHeardSinceStep && Number.isFinite(raft.idleTicks)
   }
 
-  #scheduleOverdue(ctx: MemberContext, inMs: number): void {
-    const isOverdue = ctx.nowMs - this.#lastStepMs < advancePauseMsMax && this.#missesPeers
-    if (isOverdue) ctx.timer('heartbeatOverdue', 'monotonic', Math.min(inMs, fineStepMs))
-    else if (this.#isOverdueTimerSet) ctx.cancel('heartbeatOverdue')
-    this.#isOverdueTimerSet = isOverdue
+  #stepTimerAt(nowMs: number): StepTimer | undefined {
+    if (nowMs - this.#lastStepMs >= advancePauseMsMax || !this.#missesPeers) return undefined
+    return this.#raft.leader === null || this.#hasHeardSinceStep ? 'heartbeatOverdue' : 'heartbeatMissed'
+  }
+
+  #limitSteps(ctx: MemberContext, inMs: number): void {
+    const timer = this.#stepTimerAt(ctx.nowMs)
+    if (this.#stepTimer !== undefined && this.#stepTimer !== timer) ctx.cancel(this.#stepTimer)
+    if (timer !== undefined) ctx.timer(timer, 'monotonic', Math.min(inMs, fineStepMs))
+    this.#stepTimer = timer
   }
 }
