@@ -95,7 +95,7 @@ const clockCommand = program.command('clock').description('advance the cluster�
 clockCommand
   .command('advance')
   .argument('<duration>', 'such as 5m or 13d; above 1h the clock moves in larger steps', durationParser(advanceMsMax))
-  .description('advance the cluster’s clock, which is the same as waiting')
+  .description('advance the cluster’s clock instead of waiting')
   .addOption(dataDirOption())
   .addOption(outputOption())
   .action(async (advanceMs, options) => (await import('./commands/clock.js')).advanceClock(advanceMs, options))
