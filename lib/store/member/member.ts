@@ -7,7 +7,7 @@ import { Applier } from './applier.js'
 import { AccessControl } from './auth/access-control.js'
 import { AuthService } from './auth/auth-service.js'
 import { Tokens } from './auth/tokens.js'
-import { hasEtcdTiming, heartbeatTicksOf, type MemberConfig, tickMsOf } from './config.js'
+import { electionTicksOf, hasEtcdTiming, heartbeatTicksOf, type MemberConfig, tickMsOf } from './config.js'
 import { CommitNotifications } from './consensus/commit-notifications.js'
 import { Elections } from './consensus/early-elections.js'
 import { FollowerLag } from './consensus/follower-lag.js'
@@ -54,10 +54,11 @@ export function createMember(
   const tickPhaseMs = hasEtcdTiming(config) ? ctx.random() * tickMsOf(config) : 0
 
   // These components feed Raft with time, messages, writes and reads.
-  const ticker = new Ticker(raft, tickMsOf(config), heartbeatTicksOf(config), {
-    nowMs: ctx.nowMs - tickPhaseMs,
-    skippedMs: ctx.skippedMs
-  })
+  const ticker = new Ticker(
+    raft,
+    { tickMs: tickMsOf(config), heartbeatTicks: heartbeatTicksOf(config), electionTicks: electionTicksOf(config) },
+    { nowMs: ctx.nowMs - tickPhaseMs, skippedMs: ctx.skippedMs }
+  )
   const notifications = new CommitNotifications()
   const inbox = new RaftInbox({ raft, reserve })
   const outbox = new RaftOutbox(notifications)

@@ -57,18 +57,20 @@ t.test('a follower does not campaign if the heartbeat of a step comes late in re
   t.equal(countOf(harness, 'preVote'), 0)
 })
 
-for (const [timing, heartbeatMs, args] of [
-  ["kabuki's", 200, {}],
-  ["etcd's", 100, { heartbeatIntervalMs: 100, electionTimeoutMs: 1_000 }]
+// Each first step ends between two ticks.
+for (const [timing, firstStepMs, args] of [
+  ['the default timing', 210, {}],
+  ["etcd's timing", 110, { heartbeatIntervalMs: 100, electionTimeoutMs: 1_000 }],
+  ['a first step of several heartbeats', 1_010, { heartbeatIntervalMs: 250, electionTimeoutMs: 2_500 }]
 ] as const)
-  t.test(`with ${timing} timing, a follower campaigns at the same time as when it waits`, async t => {
+  t.test(`with ${timing}, a follower campaigns at the same time as when it waits`, async t => {
     const waiting = startFollower(args)
     while (countOf(waiting, 'preVote') === 0 && waiting.nowMs < 10_000) waiting.tick()
     const advancing = startFollower(args)
     const sizer = new StepSizer(1_000, 0)
     // Other actors' retries have made the steps through short waits grow.
     for (let step = 0; step < 50; step++) sizer.next(hourMs, { ...pendingWaitsOf(advancing), briefInMs: 1 })
-    advancing.skip(heartbeatMs + 10) // This step ends between two ticks.
+    advancing.skip(firstStepMs)
     while (countOf(advancing, 'preVote') === 0 && advancing.nowMs < 10_000)
       advancing.skip(sizer.next(hourMs, pendingWaitsOf(advancing)).monotonicMs)
     t.equal(countOf(advancing, 'preVote'), 1)
@@ -77,6 +79,13 @@ for (const [timing, heartbeatMs, args] of [
     hearFromLeader(advancing)
     t.notOk(limitsSteps(advancing))
   })
+
+t.test('followers do not all time out in the step after a long one', async t => {
+  const harness = startFollower({ heartbeatIntervalMs: 100, electionTimeoutMs: 1_000 })
+  harness.skip(hourMs)
+  harness.skip(pendingWaitsOf(harness).exactInMs)
+  t.equal(countOf(harness, 'preVote'), 0)
+})
 
 t.test('a leader asks for short steps until its heartbeat gets a response', async t => {
   const harness = startLeader()

@@ -8,7 +8,9 @@
 //
 // A step of an advance counts only up to the next heartbeat, so a healthy store exchanges one in each step. A member
 // that has missed one, or its responses, sets a timer that makes the steps short, and so its election takes the usual
-// time. The steps end exactly at its ticks until it gives up its leader, because followers that time out in the same
+// time. The rest of the silent step then counts after all.
+//
+// The steps end exactly at the member's ticks until it gives up its leader, because followers that time out in the same
 // step would split the vote. Campaigns may never end, so they only get brief steps, which grow.
 
 import { fineStepMs } from '../../../runtime/actor/index.js'
@@ -18,6 +20,12 @@ import type { MemberContext } from '../context.js'
 type TickTarget = Pick<Raft, 'tick' | 'idleTicks' | 'ticksToHeartbeat' | 'isLeader' | 'leader'>
 type StepTimer = 'heartbeatMissed' | 'heartbeatOverdue'
 type Clocks = Pick<MemberContext, 'nowMs' | 'skippedMs'>
+
+interface Timing {
+  readonly tickMs: number
+  readonly heartbeatTicks: number
+  readonly electionTicks: number
+}
 
 /** The member wakes at least this often, because the `wake` timer also drives other periodic work. */
 const sleepMsMax = 1_000
@@ -35,18 +43,23 @@ export class Ticker {
   readonly #raft: TickTarget
   readonly #tickMs: number
   readonly #heartbeatTicks: number
+  /** With this many more ticks, two steps still stay below the shortest election timeout. */
+  readonly #restoredTicksMax: number
   #lastTickMs: number
   #skippedMs: number
   /** When the last step of an advance was noticed. */
   #lastStepMs = Number.NEGATIVE_INFINITY
   /** The ticks up to this time come from a step, so they are all delivered, unlike those of a stall. */
   #owedUntilMs = Number.NEGATIVE_INFINITY
+  /** The ticks of the last step that did not count. */
+  #discardedTicks = 0
   #hasHeardSinceStep = true
   #stepTimer: StepTimer | undefined
   /** The time at which the `wake` timer fires, or Infinity if it is not set. */
   #wakeMs = Number.POSITIVE_INFINITY
 
-  constructor(raft: TickTarget, tickMs: number, heartbeatTicks: number, { nowMs, skippedMs }: Clocks) {
+  constructor(raft: TickTarget, { tickMs, heartbeatTicks, electionTicks }: Timing, { nowMs, skippedMs }: Clocks) {
+    this.#restoredTicksMax = Math.max(0, electionTicks - 2 * heartbeatTicks - 1)
     this.#heartbeatTicks = heartbeatTicks
     this.#skippedMs = skippedMs
     this.#raft = raft
@@ -116,16 +129,23 @@ export class Ticker {
   #readClock({ nowMs, skippedMs }: Clocks): number {
     const stepMs = skippedMs - this.#skippedMs
     if (stepMs === 0) return nowMs
-    const ticksMax = this.#raft.ticksToHeartbeat || Math.min(this.#heartbeatTicks, this.#raft.idleTicks + 1)
+    const wasSilent = this.#stepTimer === 'heartbeatMissed'
+    const restoredTicks = wasSilent ? Math.min(this.#discardedTicks, this.#restoredTicksMax) : 0
+    this.#lastTickMs -= restoredTicks * this.#tickMs
+    const ticksMax = restoredTicks + this.#ticksPerStep
     const excessMs = Math.max(0, nowMs - this.timeAfter(ticksMax))
-    const excessTicks = Math.min(Math.floor((excessMs + slackMs) / this.#tickMs), Math.ceil(stepMs / this.#tickMs))
-    this.#lastTickMs += excessTicks * this.#tickMs
+    this.#discardedTicks = Math.min(Math.floor((excessMs + slackMs) / this.#tickMs), Math.ceil(stepMs / this.#tickMs))
+    this.#lastTickMs += this.#discardedTicks * this.#tickMs
     this.#owedUntilMs = Math.min(nowMs, this.timeAfter(ticksMax))
     this.#skippedMs = skippedMs
     this.#lastStepMs = nowMs
     // A short step sends no heartbeat, and so gets no response.
     if (this.#owedUntilMs + slackMs >= this.timeAfter(ticksMax)) this.#hasHeardSinceStep = false
     return nowMs
+  }
+
+  get #ticksPerStep(): number {
+    return this.#raft.ticksToHeartbeat || Math.min(this.#heartbeatTicks, this.#raft.idleTicks + 1)
   }
 
   get #missesPeers(): boolean {
