@@ -4,7 +4,7 @@ import t from 'tap'
 import { type PendingWaits, type Step, StepSizer } from '../../../lib/runtime/threads/clocks/step-size.js'
 
 const never = Number.POSITIVE_INFINITY
-const calm: PendingWaits = { exactInMs: never, briefInMs: never, timerInMs: never, isDisturbed: false }
+const calm: PendingWaits = { exactInMs: never, briefInMs: never, waitInMs: never, timerInMs: never, isDisturbed: false }
 const minuteMs = 60_000
 const dayMs = 86_400_000
 
@@ -32,7 +32,14 @@ t.test('a step ends where the first wait that it must not pass does', async t =>
     ['a timer in a long step', minuteMs, { timerInMs: 700 }, { clusterMs: minuteMs, monotonicMs: minuteMs }],
     ['an overdue delivery', 1_000, { exactInMs: -1 }, { clusterMs: 0, monotonicMs: 0 }],
     ['a retry in a long step', minuteMs, { briefInMs: 40 }, { clusterMs: minuteMs, monotonicMs: 40 }],
-    ['a request in a long step', minuteMs, { isDisturbed: true }, { clusterMs: minuteMs, monotonicMs: 1_000 }]
+    ['a renewal', 1_000, { waitInMs: 300 }, { clusterMs: 1_000, monotonicMs: 1_000 }],
+    ['a timeout', 1_000, { waitInMs: 300, isDisturbed: true }, { clusterMs: 300, monotonicMs: 300 }],
+    [
+      'a request in a long step',
+      minuteMs,
+      { waitInMs: 300, isDisturbed: true },
+      { clusterMs: minuteMs, monotonicMs: 1_000 }
+    ]
   ]
   for (const [title, stepMs, waits, step] of cases)
     t.strictSame(new StepSizer(stepMs, 0).next(dayMs, { ...calm, ...waits }), step, title)
@@ -42,6 +49,13 @@ t.test('retries that never end take about four steps a second', async t => {
   const steps = stepsOf(minuteMs, 1_000, () => ({ briefInMs: 1 }))
   t.ok(steps.length > 240 && steps.length < 270, `${steps.length} steps`)
   t.equal(totalOf(steps, 'monotonicMs'), totalOf(steps, 'clusterMs'))
+})
+
+t.test('steps grow to a second while requests stay stuck', async t => {
+  const steps = stepsOf(7 * minuteMs, 1_000, () => ({ waitInMs: 1, isDisturbed: true }))
+  t.equal(steps[0].monotonicMs, 25)
+  t.equal(steps.at(-2).monotonicMs, 1_000)
+  t.ok(steps.length < 800, `${steps.length} steps`)
 })
 
 t.test('in a calm cluster the monotonic clock moves rarely, and catches up at the end', async t => {

@@ -26,7 +26,13 @@ function startFollower(args = {}): MemberHarness {
 /** Returns the times until the member's waits that limit the next step. */
 function pendingWaitsOf({ cell, nowMs }: MemberHarness) {
   const { exactDueMs, briefDueMs } = stepLimitsOf(new Map([[self, { cell, turns: 0 } as any]]))
-  return { exactInMs: exactDueMs - nowMs, briefInMs: briefDueMs - nowMs, timerInMs: hourMs, isDisturbed: false }
+  return {
+    exactInMs: exactDueMs - nowMs,
+    briefInMs: briefDueMs - nowMs,
+    waitInMs: hourMs,
+    timerInMs: hourMs,
+    isDisturbed: false
+  }
 }
 
 function limitsSteps(harness: MemberHarness): boolean {

@@ -24,6 +24,7 @@ export interface AdvanceOptions {
 /** What a call passes on to the next one of the same advance. */
 export interface AdvanceProgress {
   readonly calmMs: number
+  readonly disturbedMs: number
   readonly slowIoMs: number
 }
 
@@ -76,7 +77,7 @@ export class Advance {
     this.#options = options
     this.#parts = host.registry.parts
     this.#patience = new Patience(options.keepsTimeouts, options.progress?.slowIoMs)
-    this.#sizer = new StepSizer(options.stepMs, options.progress?.calmMs ?? 0)
+    this.#sizer = new StepSizer(options.stepMs, options.progress?.calmMs ?? 0, options.progress?.disturbedMs)
   }
 
   /** Resolves when the consequences of the last step have finished. */
@@ -94,7 +95,8 @@ export class Advance {
       }
       await this.#whenIdle(() => undefined)
       this.#noticeRestarts()
-      return { stalls: this.#stalls, progress: { calmMs: this.#sizer.calmMs, slowIoMs: this.#patience.slowIoMs } }
+      const { calmMs, disturbedMs } = this.#sizer
+      return { stalls: this.#stalls, progress: { calmMs, disturbedMs, slowIoMs: this.#patience.slowIoMs } }
     } finally {
       for (const { stepStatus } of this.#host.registry.threads) stepStatus.isObserved = false
     }
@@ -137,6 +139,7 @@ export class Advance {
     return this.#sizer.next(remainingMs, {
       exactInMs: Math.min(...threads.map(({ exactDueMs }) => exactDueMs)) - nowMs,
       briefInMs: Math.min(...threads.map(({ briefDueMs }) => briefDueMs)) - nowMs,
+      waitInMs: Math.min(...threads.map(({ monotonicDueMs }) => monotonicDueMs)) - nowMs,
       timerInMs: Math.min(...threads.map(({ clusterDueMs }) => clusterDueMs)) - this.#host.clock.nowMs(),
       isDisturbed: threads.some(({ isDisturbed }) => isDisturbed)
     })
