@@ -51,6 +51,17 @@ t.test(
   }
 )
 
+t.test("an evicted image's layers are removed even if the disk's clock is ahead", { skip }, async t => {
+  const { host } = await mockRegistry(t, { a: sample(), b: sample() })
+  const { store, filesIn } = createTestStore(t, { env: { KABUKI_IMAGE_CACHE_SIZE: '30k' } })
+  const { now } = Date
+  t.capture(Date, 'now', () => now() - 60_000)
+  store.pins.add((await store.pull(`${host}/app:a`)).id, 'a')
+  store.pins.removePod('a')
+  await store.pull(`${host}/app:b`)
+  t.strictSame([filesIn('images').length, filesIn('blobs').length], [1, 1])
+})
+
 t.test('similar image names are suggested, with the same tag first', async t => {
   const loaded = ['docker.io/library/app:2', 'localhost/app:1', 'localhost/other:1']
   t.strictSame(similarNames('docker.io/library/app:1', loaded), ['localhost/app:1', 'docker.io/library/app:2'])

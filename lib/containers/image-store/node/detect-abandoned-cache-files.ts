@@ -49,8 +49,11 @@ export function isAbandoned(folder: string, name: string): boolean {
 }
 
 /** Returns the time since a file was last written or linked, or 0 if it does not exist. */
-export const ageMs = (file: string): number =>
-  Date.now() - (fs.lstatSync(file, { throwIfNoEntry: false })?.ctimeMs ?? Date.now())
+export function ageMs(file: string): number {
+  const stats = fs.lstatSync(file, { throwIfNoEntry: false })
+  // A file's time has fractions of a millisecond, so it can be later than `Date.now()`.
+  return stats === undefined ? 0 : Math.max(0, Date.now() - stats.ctimeMs)
+}
 
 /** Returns an empty list if the folder does not exist. */
 export function listFolder(folder: string): string[] {
