@@ -22,6 +22,12 @@ const podSpec = (node: string) => ({
   ]
 })
 
+/**
+ * A kubelet that is low on memory evicts its largest pod. The default usage depends on the UID, so each run on threads
+ * would evict another pod. This usage is above every default.
+ */
+const largestPod = { 'kabuki.dev/memory-usage': '128Mi' }
+
 const objectOf = (apiVersion: string, kind: string, name: string, spec: object) => ({
   apiVersion,
   kind,
@@ -30,16 +36,16 @@ const objectOf = (apiVersion: string, kind: string, name: string, spec: object) 
 })
 
 function objectsOn(node: string) {
-  const templateOf = (app: string, extra = {}) => ({
-    metadata: { labels: { app }, annotations: { 'kabuki.dev/run-seconds': 'never' } },
+  const templateOf = (app: string, extra = {}, annotations = {}) => ({
+    metadata: { labels: { app }, annotations: { 'kabuki.dev/run-seconds': 'never', ...annotations } },
     spec: { ...podSpec(node), ...extra }
   })
-  const workloadOf = (kind: string, app: string) =>
-    objectOf('apps/v1', kind, app, { selector: { matchLabels: { app } }, template: templateOf(app) })
+  const workloadOf = (kind: string, app: string, annotations = {}) =>
+    objectOf('apps/v1', kind, app, { selector: { matchLabels: { app } }, template: templateOf(app, {}, annotations) })
   const job = `job-${node}`
   return [
     objectOf('v1', 'Pod', `bare-${node}`, podSpec(node)),
-    workloadOf('StatefulSet', `set-${node}`),
+    workloadOf('StatefulSet', `set-${node}`, largestPod),
     objectOf('v1', 'Service', `set-${node}`, { selector: { app: `set-${node}` }, ports: [{ port: 80 }] }),
     workloadOf('Deployment', `web-${node}`),
     objectOf('batch/v1', 'Job', job, { backoffLimit: 0, template: templateOf(job, { restartPolicy: 'Never' }) })
