@@ -40,8 +40,8 @@ export interface CheckOptions {
   /** Conditions that the cluster must reach. They must all hold at the same time when the check looks at them. */
   readonly eventually?: Readonly<Record<string, Promised>>
   /**
-   * How long to wait for the `eventually` conditions. Default: 60,000. The check first waits until the cluster is idle,
-   * for up to 3 s, or for up to 10 s of the time that you set here.
+   * How long to wait until the cluster has been idle and the `eventually` conditions hold. Default: 60,000. The cluster
+   * gets at least 5 s to become idle.
    */
   readonly withinMs?: number
 }
@@ -64,12 +64,15 @@ export interface Verdict {
 
 const withinDefaultMs = 60_000
 const pollMs = 100
-/** Some programs are never idle, and their clusters need a verdict too. */
-const settleMsMax = 10_000
-/** Jest and Vitest end a test after 5 s by default. */
-const settleDefaultMs = 3_000
+/** A short `withinMs` limits the wait for the conditions, and still leaves the components time to react. */
+const idleWaitMsMin = 5_000
+/** The history is read between two waits for an idle cluster, so that a violation ends the check early. */
+const idleWaitStepMs = 1_000
 
-/** `observations` holds the responses that the test's own client received. */
+/**
+ * Rejects if nothing was violated and the cluster never became idle, because an outdated status can satisfy the
+ * conditions. `observations` holds the responses that the test's own client received.
+ */
 export async function checkCluster(
   fetchChanges: (params: StoreChangesParams) => Promise<StoreChangesReply>,
   settled: (options: SettledOptions) => Promise<unknown>,
@@ -101,13 +104,15 @@ export async function checkCluster(
   }
   let unmet: readonly Violation[] = []
   await catchUp() // Under heavy load, the store may drop old history while we wait.
-  const untilMs = performance.now() + withinMs
-  // Until the components have reacted to the last fault or write, an outdated status could satisfy the conditions.
-  const timeoutMs = Math.max(0, Math.min(options.withinMs ?? settleDefaultMs, settleMsMax))
-  const busy =
-    checker.violations.length > 0
-      ? undefined
-      : await settled({ skipWaits: false, timeoutMs }).then(() => undefined, busyReasonOf)
+  const startedMs = performance.now()
+  const untilMs = startedMs + withinMs
+  const idleWaitMs = Math.max(withinMs, idleWaitMsMin)
+  let busy: string | undefined
+  while (checker.violations.length === 0) {
+    busy = await settled({ skipWaits: false, timeoutMs: idleWaitStepMs }).then(() => undefined, busyReasonOf)
+    if (busy === undefined || performance.now() - startedMs >= idleWaitMs) break
+    await catchUp()
+  }
   for (; ; await sleep(pollMs)) {
     await catchUp()
     // Once an `always` invariant is violated, there is no point in waiting for the `eventually` conditions.
@@ -119,7 +124,12 @@ export async function checkCluster(
     excerpt: `${excerpt}\nafter ${withinMs / 1_000} s`
   }))
   const violations = [...checker.violations, ...timedOut, ...history.violations(observations)]
-  return { ok: violations.length === 0, violations, changes, text: formatVerdict(violations, changes, busy) }
+  if (violations.length === 0 && busy !== undefined)
+    throw new Error(
+      `there is no verdict, because the cluster was still busy after ${idleWaitMs / 1_000} s: ${busy}. ` +
+        'Raise withinMs, or stop a program that is never idle before you check'
+    )
+  return { ok: violations.length === 0, violations, changes, text: formatVerdict(violations, changes) }
 }
 
 function busyReasonOf(error: Error & { readonly busy?: readonly string[] }): string | undefined {
@@ -136,14 +146,8 @@ export const changesOf = ({ changes }: StoreChangesReply): StoredChange<Kubernet
       : [{ key, revision, object }]
   })
 
-const busyAdvice = `To wait up to ${settleMsMax / 1_000} s, set withinMs. To wait until it is idle, await settled().`
-
-function formatVerdict(violations: readonly Violation[], changes: number, busy: string | undefined): string {
-  const warning =
-    busy === undefined
-      ? ''
-      : `\nThe cluster was still busy, so a status may have been outdated:\n    ${busy}\n${busyAdvice}`
-  if (violations.length === 0) return `all guarantees held across ${changes} changes${warning}`
+function formatVerdict(violations: readonly Violation[], changes: number): string {
+  if (violations.length === 0) return `all guarantees held across ${changes} changes`
   return violations
     .map(({ guarantee, excerpt }) => `broken: ${guarantee}\n${excerpt.replaceAll(/^/gm, '    ')}`)
     .join('\n')

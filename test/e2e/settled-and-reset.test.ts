@@ -56,10 +56,10 @@ t.test('check() judges the state after the work that is under way', async t => {
   t.match(text, 'broken: nothing is wrong')
 })
 
-t.test('check() passes on a cluster that never becomes idle, and says so', async t => {
+t.test('check() gives no verdict on a cluster that never becomes idle, and says why', async t => {
   const program = await cluster.run([process.execPath, '-e', 'for (;;);'])
   t.teardown(() => program.stop())
-  t.match(await cluster.check({ withinMs: 200 }), { ok: true, text: /still busy.*is running/s })
+  await t.rejects(cluster.check({ withinMs: 200 }), /no verdict.*still busy.*is running/s)
 })
 
 t.test('the kubelet survives a forced deletion of a pod that is already stopping', async t => {

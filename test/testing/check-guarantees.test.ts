@@ -10,36 +10,32 @@ const change = {
   object: '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"a","resourceVersion":"2"}}'
 }
 
-/** Checks a history of one write. Returns the result, and the timeout of each wait for an idle cluster. */
-async function check(options: CheckOptions) {
-  const waitsMs: unknown[] = []
-  const { ok } = await checkCluster(
-    async ({ after }) => ({ revision: after === undefined ? 1 : 2, changes: after === 1 ? [change] : [], more: false }),
-    async ({ timeoutMs }) => waitsMs.push(timeoutMs),
-    options
-  )
-  return { ok, waitsMs }
+/** Checks a history of one write, which happens in the wait for an idle cluster with the number `writtenInWait`. */
+async function check(options: CheckOptions, { busyWaits = 0, writtenInWait = 0 } = {}) {
+  let waits = 0
+  const fetchChanges = async ({ after }) => {
+    const isWritten = after !== undefined && waits >= writtenInWait
+    return { revision: isWritten ? 2 : 1, changes: isWritten && after === 1 ? [change] : [], more: false }
+  }
+  const settled = async () => {
+    if (++waits <= busyWaits) throw Object.assign(new Error('busy'), { busy: ['the operator is running'] })
+  }
+  const { ok } = await checkCluster(fetchChanges, settled, options)
+  return { ok, waits }
 }
 
-t.test('the default wait fits into the 5 s that Jest and Vitest give a test', async t => {
-  t.strictSame(await check({}), { ok: true, waitsMs: [3_000] })
+const always = { 'there is no ConfigMap': now => now.list('v1', 'ConfigMap').length > 0 && 'there is one' }
+
+t.test('the check passes only after the cluster has been idle', async t => {
+  t.strictSame(await check({}, { busyWaits: 20 }), { ok: true, waits: 21 })
 })
 
-t.test('withinMs sets the wait, up to a limit', async t => {
-  for (const [withinMs, waitMs] of [
-    [-1, 0],
-    [200, 200],
-    [8_000, 8_000],
-    [Infinity, 10_000]
-  ])
-    t.strictSame(await check({ withinMs }), { ok: true, waitsMs: [waitMs] })
+t.test('a late write of a busy program fails the check, and ends its wait', async t => {
+  t.strictSame(await check({ always }, { busyWaits: Infinity, writtenInWait: 15 }), { ok: false, waits: 15 })
 })
 
 t.test('an invariant that is already broken fails without a wait', async t => {
-  const result = await check({
-    always: { 'there is no ConfigMap': now => now.list('v1', 'ConfigMap').length > 0 && 'there is one' }
-  })
-  t.strictSame(result, { ok: false, waitsMs: [] })
+  t.strictSame(await check({ always }), { ok: false, waits: 0 })
 })
 
 t.test('the error for an invalid withinMs names that option', async t => {
