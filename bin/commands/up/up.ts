@@ -1,7 +1,7 @@
 // `kabuki up` starts a cluster, prints how to reach it, and runs until Ctrl-C or `kabuki down`.
 
 import * as path from 'node:path'
-import { Cluster, ignoredModeWarning } from '../../../lib/hosts/threads/index.js'
+import { Cluster } from '../../../lib/hosts/threads/index.js'
 import {
   clusterPid,
   connectToOuterProcess,
@@ -29,8 +29,6 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
   const progress = (step: string): void => void (quiet || write(`  ${step}\n`))
   const { signal } = new Interruption()
   const cluster = await Cluster.start({ ...(await clusterOptionsOf(options)), onProgress: progress, signal })
-  const warning = ignoredModeWarning(cluster.kubeconfig)
-  if (warning !== undefined) writeError(`${wrapOnTerminal(`warning: ${warning}`, process.stderr)}\n`)
   printVersionHints(cluster, text => writeError(`${wrapHints(text, 80)}\n`))
   await cluster.ready(progress).catch(async error => {
     await cluster.stop()

@@ -17,7 +17,7 @@ import {
 } from '../../io/control/node/index.js'
 import { hasOwnNetwork } from '../../io/network/index.js'
 import type { NodeChanges } from '../../kubernetes/topology/index.js'
-import { hasFileModes, needsAccessList, needsSync, replaceFile, restrictToOwner } from '../../runtime/platform/index.js'
+import { needsAccessList, needsSync, replaceFile, restrictToOwner } from '../../runtime/platform/index.js'
 import { removeScratch, unlockDirectories } from '../../runtime/threads/index.js'
 import { dataDirDefault, kabukiCommand } from './format-shell-command.js'
 import { withProcessLock } from './socket-lock.js'
@@ -93,10 +93,11 @@ export const claimDataDir = (dataDir: string): Promise<void> => withDirectory(da
 
 async function withDirectory<V>(dataDir: string, action: () => Promise<V>): Promise<V> {
   const identity = prepareDirectory(dataDir)
-  restrictAccessList(dataDir)
+  if (needsAccessList(dataDir)) restrictAccessList(dataDir)
   return withProcessLock(identity, async () => {
     await checkNotRunning(dataDir)
     checkFreeSpace(dataDir)
+    if (!needsAccessList(dataDir)) checkFileModes(dataDir)
     return action()
   })
 }
@@ -138,25 +139,28 @@ function restrictPermissions(dataDir: string): void {
 
 /** On a Windows drive, files inherit the permissions of their directory, so the whole directory must be private. */
 function restrictAccessList(dataDir: string): void {
-  if (!needsAccessList(dataDir)) return
   const names = fs.readdirSync(dataDir)
   const isOwn =
     path.basename(dataDir) === path.basename(dataDirDefault) ||
     names.includes(metadataFile) ||
     names.every(name => earlyEntry.test(name))
   const reason = isOwn ? restrictToOwner(dataDir) : 'it has unrelated files, whose permissions must stay'
-  if (reason !== undefined)
-    throw new Error(
-      `other users could read the cluster's keys in ${dataDir} (${reason}): choose another with --data-dir, or use --ephemeral`
-    )
+  if (reason !== undefined) throw unprotectedKeysError(dataDir, reason)
 }
 
-/** Returns a warning if the drive has ignored the mode of a private file, as FAT and some shared folders do. */
-export function ignoredModeWarning(file: string): string | undefined {
-  if (!hasFileModes || ((fs.statSync(file, { throwIfNoEntry: false })?.mode ?? 0) & 0o4) === 0 || needsAccessList(file))
-    return undefined
-  return `other users can read the cluster's keys, because the drive of ${path.dirname(file)} ignores permissions: choose another with --data-dir`
+/** Rejects a drive that ignores the mode of a private file, as FAT and some shared folders do. */
+function checkFileModes(dataDir: string): void {
+  const probe = path.join(dataDir, `.probe-${process.pid}`)
+  fs.writeFileSync(probe, '', { mode: 0o600 })
+  const reason = restrictToOwner(probe)
+  fs.unlinkSync(probe)
+  if (reason !== undefined) throw unprotectedKeysError(dataDir, reason)
 }
+
+const unprotectedKeysError = (dataDir: string, reason: string): Error =>
+  new Error(
+    `other users could read the cluster's keys in ${dataDir} (${reason}): choose another with --data-dir, or use --ephemeral`
+  )
 
 /** Fails early on a full disk. Otherwise the store members would restart endlessly without the user seeing an error. */
 function checkFreeSpace(dataDir: string): void {

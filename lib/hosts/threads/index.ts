@@ -38,7 +38,6 @@ export {
   type ClusterFacts,
   claimDataDir,
   holdDataDir,
-  ignoredModeWarning,
   readFacts,
   resumeClusterMs,
   writeFacts

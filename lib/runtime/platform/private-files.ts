@@ -25,12 +25,14 @@ export function needsAccessList(file: string): boolean {
   }
 }
 
+const isReadableByAll = (file: string): boolean => hasFileModes && (fs.statSync(file).mode & fs.constants.S_IROTH) !== 0
+
 /**
  * Replaces the inherited permissions of a file or folder with access for this user and the system. Returns the reason
- * if that fails. It does nothing where modes decide.
+ * if that fails. Where modes decide, it only checks that the drive has not ignored a private mode.
  */
 export function restrictToOwner(file: string): string | undefined {
-  if (!needsAccessList(file)) return undefined
+  if (!needsAccessList(file)) return isReadableByAll(file) ? 'its drive ignores permissions' : undefined
   // WSL translates a Windows program's working directory, but not its arguments.
   const isFolder = fs.statSync(file).isDirectory()
   const [cwd, name, rights] = isFolder

@@ -38,9 +38,9 @@ t.test('a cluster runs on a drive without Unix sockets and modes', options, asyn
   t.match(output, /^the default directory is accepted/m)
   t.match(output, /could read the cluster's keys in \. \(it has unrelated files/)
   t.strictSame(
-    output.match(/\w+ ignores permissions/g),
-    ['shared ignores permissions'],
-    'only a drive without access lists causes a warning'
+    output.match(/\w+ \(its drive ignores permissions/g),
+    ['shared (its drive ignores permissions'],
+    'only a drive without access lists is rejected'
   )
 })
 

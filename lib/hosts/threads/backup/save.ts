@@ -42,10 +42,11 @@ const progressEveryBytes = 16 << 20
 export async function saveBackup(file: string, options: SaveOptions) {
   const temporary = `${file}.part`
   const descriptor = fs.openSync(temporary, 'w', 0o600)
-  const reason = restrictToOwner(temporary)
-  if (reason !== undefined) process.emitWarning(`other users may be able to read the Secrets in ${file}: ${reason}`)
   let state: SavedSnapshot
   try {
+    const reason = restrictToOwner(temporary)
+    if (reason !== undefined)
+      throw new Error(`other users could read the Secrets in ${file} (${reason}): choose another path`)
     state = (await isRunning(options.dataDir))
       ? { content: await saveRunning(descriptor, options) }
       : saveStopped(descriptor, options)
