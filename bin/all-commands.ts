@@ -175,7 +175,7 @@ program
 
 program
   .command('check')
-  .description('check a recorded history; exit codes: 0 passed, 1 violated, 2 unreadable history, 3 undecided')
+  .description('check a recorded history; exit codes: 0 passed, 1 violated, 2 no verdict')
   .argument('<file>', 'a history in JSON Lines (docs/reference/checking.md); - reads standard input', parseFilePath)
   .option('--html <file>', 'write an HTML page that shows the history and its violations', parseFilePath)
   .option(

@@ -4,6 +4,7 @@
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
 import { toPrintable } from '../lib/runtime/std/index.js'
+import { failOnExit } from './exit-codes.js'
 import { withNpxPrefix, wrapHints } from './npx-prefix.js'
 
 const widthDefault = 80 // Some terminals report no width.
@@ -25,7 +26,7 @@ export function handleOutputErrors(): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (closedOutputCodes.includes(error.code ?? '')) return
     writeError(`kabuki: the output cannot be written (${error.code})\n`)
-    process.exitCode = 1
+    failOnExit()
   })
 }
 

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { Command } from 'commander'
 import { restoreCallerEnv } from '../lib/runtime/threads/index.js'
 import { define as defineUp } from './commands/up/command-options.js'
+import { exitAfterUsage, failOnExit } from './exit-codes.js'
 import { addHelpHint, helpLayout } from './format/help.js'
 import { formatUsageError, handleOutputErrors, printError, writeError } from './output.js'
 
@@ -18,6 +19,7 @@ export function createProgram(): Command {
     )
     .version(version)
     .configureOutput({ outputError: text => writeError(formatUsageError(text)) })
+    .exitOverride(exitAfterUsage)
     .enablePositionalOptions()
     .configureHelp(helpLayout)
   program.commandsGroup('Run a cluster:')
@@ -29,10 +31,11 @@ export async function runProgram(program: Command): Promise<void> {
   restoreCallerEnv()
   addHelpHint(program)
   handleOutputErrors()
+  process.once('uncaughtExceptionMonitor', failOnExit)
   try {
     await program.parseAsync()
   } catch (error) {
-    process.exitCode ||= 1
+    failOnExit()
     // Exit even if the failed command left handles open.
     printError(error, () => process.exit())
   }

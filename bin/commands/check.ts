@@ -25,7 +25,7 @@ import {
 } from '../../lib/tools/checkers/index.js'
 import { exitCodeOf, type Judgement, judge, violationFindings } from '../../lib/tools/findings/index.js'
 import { writeTrace } from '../format/trace-file.js'
-import { describeError, printError, write, writeData } from '../output.js'
+import { describeError, write, writeData } from '../output.js'
 import { replayCommand } from './findings.js'
 
 export interface CheckOptions {
@@ -34,17 +34,12 @@ export interface CheckOptions {
   readonly output: 'text' | 'json'
 }
 
-const badInputExitCode = 2
 const excerptsMax = 2
 const linesMax = 200 // Text output shows at most this many lines of the shrunk history. JSON output has all of them.
 
 export async function check(file: string, options: CheckOptions): Promise<void> {
   const decoded = await readHistory(file)
-  if (typeof decoded === 'string') {
-    printError(`${file === '-' ? 'standard input' : file}: ${decoded}`)
-    process.exitCode = badInputExitCode
-    return
-  }
+  if (typeof decoded === 'string') throw new Error(`${file === '-' ? 'standard input' : file}: ${decoded}`)
   const checked = checkHistory(decoded)
   const verdict = {
     ...checked,
@@ -62,7 +57,7 @@ export async function check(file: string, options: CheckOptions): Promise<void> 
   }
   if (options.trace !== undefined)
     writeTrace(options.trace, titleOf(file, decoded), historyRecords(decoded.history, verdict.violations))
-  process.exitCode = exitCodeOf('check', verdict.result)
+  process.exitCode = exitCodeOf(verdict.result)
 }
 
 async function readHistory(file: string): Promise<DecodedHistory | string> {

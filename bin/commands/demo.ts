@@ -69,7 +69,7 @@ The store's leader, the API server and a machine were killed, and the cluster
 recovered. It is now stopped and its data is deleted. Try next:
   kabuki up                  start a cluster that keeps running
   kabuki dashboard           watch it and inject faults in your browser
-  kabuki chaos run --check   inject random faults and check the API
+  kabuki chaos run           inject random faults and check the API
   kabuki playground          run a cluster in your browser, in slow motion`)
   process.exit(0)
 }

@@ -3,6 +3,8 @@
 
 import { catalogUrl, quoteShellArg } from '../../lib/hosts/threads/index.js'
 import { formatCount, formatDuration } from '../../lib/runtime/std/index.js'
+import { exitCodeOf } from '../../lib/tools/findings/index.js'
+import { asksForRandomFaults, noFaultMessage } from '../../lib/tools/sim-command/search/index.js'
 import {
   generateFaultSchedule,
   type LoadedSystem,
@@ -15,6 +17,7 @@ import { RunEventPrinter } from '../format/actor-event-printer.js'
 import { TraceFile } from '../format/trace-file.js'
 import { violationLines } from '../format/user-actors-failure.js'
 import { Interruption } from '../interrupt-signals.js'
+import { wrapHints } from '../npx-prefix.js'
 import { write, writeData, writeJson } from '../output.js'
 
 export interface RunOptions {
@@ -33,7 +36,8 @@ export async function run(file: string, options: RunOptions): Promise<void> {
   const compiled = compile(file)
   const system = loadSystem(await importCompiled(compiled))
   const forMs = options.for ?? system.forMs
-  const schedule = generateFaultSchedule(system, seed, { forMs, faults: parseFaultsFlag(faults) })
+  const faultNames = parseFaultsFlag(faults)
+  const schedule = generateFaultSchedule(system, seed, { forMs, faults: faultNames })
   const strikes = schedule.length - 1
   const settleMs = strikes > 0 || system.hasEventually ? system.settleMs : 0
   const printLine = (line: string): void => void (options.output === 'text' && write(`${line}\n`))
@@ -46,7 +50,7 @@ export async function run(file: string, options: RunOptions): Promise<void> {
   printLine(`${describeSystem(system)}: ${formatDuration(forMs)} ${faultsText}${settleText}. Ctrl-C stops it early.`)
   const { signal } = new Interruption()
   const record = trace?.observer.record
-  const result = await runOnThreads({
+  const outcome = await runOnThreads({
     system,
     compiled,
     rosterUrl: catalogUrl,
@@ -58,11 +62,22 @@ export async function run(file: string, options: RunOptions): Promise<void> {
     record
   }).finally(() => trace?.close())
   lines.end()
+  const result = requireEvidence(outcome, asksForRandomFaults({ faults: faultNames ?? system.faults }))
   const { verdict, ...rest } = result
   if (options.output === 'json') writeJson({ ...verdict, ...rest, seed, trace: options.trace })
   printLine(['', ...verdictLines(result), ...nextStepLines(file, options, result)].join('\n'))
   // An interrupted run has not passed, so it keeps the signal's exit code.
-  if (verdict.failure !== undefined || (verdict.unknown !== undefined && !signal.aborted)) process.exitCode = 1
+  if (verdict.failure !== undefined) process.exitCode = exitCodeOf('failed')
+  else if (verdict.unknown !== undefined && !signal.aborted) process.exitCode = exitCodeOf('error')
+}
+
+/** Withholds a pass from a run that ended early, or that injected none of the faults that the user asked for. */
+function requireEvidence(result: ThreadsRunResult, needsFault: boolean): ThreadsRunResult {
+  const { verdict, cutShort, faults } = result
+  if (verdict.failure !== undefined || verdict.unknown !== undefined) return result
+  if (cutShort !== undefined) return { ...result, verdict: { ...verdict, unknown: 'the run did not finish' } }
+  if (needsFault && faults === 0) return { ...result, verdict: { ...verdict, unknown: noFaultMessage } }
+  return result
 }
 
 const describeSystem = ({ name, addresses, machines }: LoadedSystem): string =>
@@ -80,7 +95,7 @@ function verdictLines({
   return [
     ...(cutShort === undefined ? [] : [`The run ended early: ${cutShort}.`]),
     `No invariant was violated in ${formatDuration(Math.round(endUs / 1000))}, ${clauses.join(', ')}.`,
-    ...(unknown === undefined ? [] : [`Undecided: ${unknown}.`])
+    ...(unknown === undefined ? [] : [wrapHints(`Undecided: ${unknown}.`, 80)])
   ]
 }
 

@@ -18,7 +18,7 @@ const sim = (...args: string[]): { status: number | null; stdout: string; stderr
 
 t.test('an unknown fault or workload is rejected with a list of valid names', async t => {
   const fault = sim('--workload', 'kv', '--faults', 'isolate,earthquake')
-  t.equal(fault.status, 1)
+  t.equal(fault.status, 2)
   t.match(fault.stderr, /there is no fault "earthquake"\. Use a list of kill, 'kill --power', pause, cut, .*, strand/)
   const workload = sim('--workload', 'sql')
   t.not(workload.status, 0)
@@ -93,9 +93,9 @@ t.test("a failure in a user's file is shrunk, and the printed command reproduces
 
 t.test("workload options and Kubernetes-only faults are rejected for a user's file", async t => {
   const file = writeSystemFile(registerSource({ saves: true, faults: [] }))
-  t.match(sim(file, '--clients', '2'), { status: 1, stderr: /--clients only applies to built-in workloads/ })
+  t.match(sim(file, '--clients', '2'), { status: 2, stderr: /--clients only applies to built-in workloads/ })
   t.match(sim(file, '--faults', 'cut,shutdown'), {
-    status: 1,
+    status: 2,
     stderr: /shutdown needs Kubernetes\. Use a list of kill, pause/
   })
 })
@@ -130,12 +130,12 @@ t.test(
       /tests="2" failures="0" errors="0".*<testcase classname="kv" name="seed 2"><\/testcase>/s
     )
     t.match(sim('--workload', 'kv', '--faults', 'help', '--junit', report), {
-      status: 1,
+      status: 2,
       stderr: /kill, 'kill --power', pause/
     })
     t.match(readFileSync(report, 'utf8'), /tests="1" failures="0" errors="1".*<error message="[^"]*help/s)
     const file = writeSystemFile('export default 1')
-    t.match(sim('--junit', file), { status: 1, stderr: /something other than XML/ })
+    t.match(sim('--junit', file), { status: 2, stderr: /something other than XML/ })
     t.equal(readFileSync(file, 'utf8'), 'export default 1')
   }
 )
@@ -158,7 +158,7 @@ t.test('--junit distinguishes violations, undecided seeds, crashed seeds, low co
   t.match(xml, '<failure message="a &#60; b">repeat it: kabuki sim --workload kv --seed 1 --clients 2 --twice 1&#10;')
   t.match(xml, '<error message="undecided: too large">repeat it: kabuki sim --workload kv --seed 2 --clients 2</error>')
   t.match(xml, '<error message="crashed: boom">repeat it: kabuki sim --workload kv --seed 3')
-  t.match(xml, 'name="coverage of election"><failure')
+  t.match(xml, 'name="coverage of election"><error')
   t.match(xml, '<skipped message="1 did not run"/>')
 })
 

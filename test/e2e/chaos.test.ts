@@ -1,4 +1,4 @@
-// Runs `kabuki chaos run --check` on real threads. Clients and watchers use the API over HTTPS during random faults,
+// Runs `kabuki chaos run` on real threads. Clients and watchers use the API over HTTPS during random faults,
 // and the checkers then verify the history.
 //
 // The tests that start a cluster run only in `test:long`. KABUKI_CHAOS_SECONDS sets the duration, and KABUKI_CHAOS_SEED
@@ -30,13 +30,13 @@ interface ChaosReport {
 
 t.test('`kabuki chaos run` rejects an unknown fault and lists the valid ones', async t => {
   const { code, stderr } = await runNode([command, 'chaos', 'run', '--faults', 'kill,meteor'])
-  t.equal(code, 1)
+  t.equal(code, 2)
   t.match(stderr, /there is no fault "meteor"\. Use a list of kill, 'kill --power', pause, cut, stop, partition, slow/)
 })
 
 const longOnly = { timeout: timeoutMs + 120_000, skip: skipUnlessLong }
 t.test(`${seconds} s of chaos violate no guarantee`, longOnly, t => survivesChaos(t, []))
-t.test('`kabuki chaos run --check` finds no violation when each controller has its own thread', longOnly, t =>
+t.test('`kabuki chaos run` finds no violation when each controller has its own thread', longOnly, t =>
   survivesChaos(t, ['--controller-threads', 'each'])
 )
 
@@ -50,7 +50,6 @@ async function survivesChaos(t: Test, flags: readonly string[]): Promise<void> {
   const args = [
     'chaos',
     'run',
-    '--check',
     '--for',
     `${seconds}s`,
     '--seed',
@@ -134,7 +133,6 @@ t.test(
       'run',
       '--seed',
       '3',
-      '--check',
       '--for',
       '1h',
       '--faults',

@@ -80,7 +80,7 @@ t.test('invalid usage fails with an explanation and advice', async t => {
   const results = await Promise.all(mistakes.map(([args]) => kabuki(...args)))
   for (const [at, [args, expectedError]] of mistakes.entries()) {
     const { code, stdout, stderr } = results[at] as Output
-    t.equal(code, 1, args.join(' '))
+    t.equal(code, /^(nope|sim|chaos run)/.test(args.join(' ')) ? 2 : 1, args.join(' '))
     t.match(stderr, expectedError)
     if (!expectedError.source.startsWith('kubeconfig')) t.equal(stdout, '')
     t.notMatch(stderr, /\n\s+at /, 'the error has no stack trace')

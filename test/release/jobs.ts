@@ -49,7 +49,7 @@ const soak = (name: string, flags: string): Job =>
     name,
     inEmptyFolder(`kabuki="$0/dist/bundle/launcher.js"
       "$kabuki" up --data-dir data --port $((20900 + TAP_JOB_ID * 1000)) ${flags} -- \\
-        "$kabuki" chaos run --data-dir data --check --for 30m --out "$0/dist/cache/${name}"`)
+        "$kabuki" chaos run --data-dir data --for 30m --out "$0/dist/cache/${name}"`)
   )
 
 const conformanceJobs = kubernetesVersions.map(version => {

@@ -105,7 +105,7 @@ export function printErrors(errors: readonly string[], hasText: boolean): void {
 }
 
 function printReport(report: JudgedReport, { output, junit, html }: ExperimentOptions): void {
-  process.exitCode = exitCodeOf('chaos', report.result)
+  process.exitCode = exitCodeOf(report.result)
   const hasText = output !== 'json' && report.checks.length > 0 // A file that was rejected has no checks.
   printErrors(report.errors, hasText)
   if (output === 'json') writeJson({ ...report, timeline: undefined })
@@ -120,7 +120,7 @@ function printReport(report: JudgedReport, { output, junit, html }: ExperimentOp
       )
   } catch (error) {
     if (report.result !== 'error') printError(error)
-    process.exitCode = exitCodeOf('chaos', 'error')
+    process.exitCode = exitCodeOf('error')
   }
 }
 

@@ -131,10 +131,8 @@ export const define = (command: Command): void =>
       parseFilePath
     )
     .optionsGroup('Injecting random faults (kabuki chaos run):')
-    .option(
-      '--check',
-      'send API requests during the run, check the API’s guarantees, and check that your workloads recover'
-    )
+    .option('--check', 'send API requests during the run, and check the API’s guarantees; this is the default')
+    .option('--no-check', 'send no API requests, and check only your workloads and probes')
     .option(
       '--faults <list>',
       `comma-separated faults to inject: ${catalogueNamesOf(liveFaultKinds).join(', ')}; default: all but stop and terminate`,
@@ -182,7 +180,7 @@ export const define = (command: Command): void =>
     )
     .option(
       '--history <directory>',
-      'where to save the history of --check or a workload; default: saved only after a failure',
+      'where to save the history of the API requests or of a workload; default: saved only after a failure',
       parseFilePath
     )
     .addOption(
@@ -228,10 +226,8 @@ async function run(
   const misplaced = Object.values(optionsByKind)
     .flat()
     .find(name => isGiven(name) && !optionsByKind[kind].includes(name))
-  if (misplaced !== undefined) {
-    process.exitCode = 2
+  if (misplaced !== undefined)
     throw new Error(`--${misplaced.replace(/[A-Z]/g, '-$&').toLowerCase()} ${describeMisplacement(kind, misplaced)}`)
-  }
   if (kind === 'experiment') return (await import('./experiment.js')).runExperiment(files[0] as string, options)
   if (kind === 'manifests')
     return (await import('./scenarios.js')).testManifests(files, {

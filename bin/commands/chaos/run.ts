@@ -1,4 +1,4 @@
-// `kabuki chaos run` injects random faults for a while, and can check the API's guarantees at the same time.
+// `kabuki chaos run` injects random faults for a while, and checks the API's guarantees at the same time.
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
@@ -42,7 +42,7 @@ export interface ChaosRunOptions extends CommonOptions {
 const temporaryClusterConfig = { nodeGraceMs: 5_000, apiservers: 2, controllerManagers: 2, schedulers: 2 }
 
 export async function chaosRun(options: ChaosRunOptions): Promise<void> {
-  const { for: forMs, faults, check: isChecked = false, seed = Math.floor(Math.random() * 2 ** 32) } = options
+  const { for: forMs, faults, check: isChecked = true, seed = Math.floor(Math.random() * 2 ** 32) } = options
   const { signal } = new Interruption() // The first signal heals the faults and exits.
   const acceptedIds = readAcceptedIds(options)
   const target = await findOrStartTarget(options.dataDir, temporaryClusterConfig, { seed, signal, keep: options.keep })
@@ -91,7 +91,7 @@ export async function chaosRun(options: ChaosRunOptions): Promise<void> {
   ]
   if (options.output === 'json') writeJson(resultOf(run, judgement, seed, files))
   else write(`${lines.join('\n')}\n`)
-  if (judgement.result === 'failed' || !signal.aborted) process.exitCode = exitCodeOf('chaos', judgement.result)
+  if (judgement.result === 'failed' || !signal.aborted) process.exitCode = exitCodeOf(judgement.result)
   exitWhenWritten() // Interrupted connections and the threads of a temporary cluster may keep the process alive.
 }
 
@@ -123,7 +123,6 @@ function faultCounts({ injector }: LiveRun): Record<string, number> {
 
 function resultOf(run: LiveRun, judgement: Judgement, seed: number, files: readonly string[]): object {
   const { violations, excused, rounds, injector, stats } = run
-  const [generated, rejected] = [injector.attempted, injector.rejected].map(records => records.map(({ text }) => text))
   const probes = run.probers.map(({ probe, stats }) => ({ probe: probe.name, ...stats.report() }))
   const checked = { workloads: run.workloadCount, probes }
   return {
@@ -135,8 +134,8 @@ function resultOf(run: LiveRun, judgement: Judgement, seed: number, files: reado
     rounds,
     ...stats.counts(),
     faults: faultCounts(run),
-    drawn: generated,
-    refused: rejected,
+    drawn: injector.attempted.map(({ text }) => text),
+    refused: injector.ineffective.map(({ text }) => text),
     warnings: run.warnings,
     ...checked,
     violations,
@@ -151,11 +150,11 @@ function countTable(heading: string, counts: Readonly<Record<string, number>>): 
 }
 
 function faultLines(run: LiveRun): string[] {
-  const { length: rejected } = run.injector.rejected
-  if (run.injector.attempted.length === 0) return ['no fault was injected: raise --for']
+  const { length: ineffective } = run.injector.ineffective
+  if (run.injector.attempted.length === 0) return []
   return [
     countTable('FAULT', faultCounts(run)),
-    ...(rejected > 0 ? [`${rejected} of these faults had no effect: -o json lists them`] : [])
+    ...(ineffective > 0 ? [`${ineffective} of these faults had no effect: -o json lists them`] : [])
   ]
 }
 
@@ -179,7 +178,7 @@ function verdictLines(
   const recoveredLine = `your Deployments, StatefulSets and DaemonSets have recovered (${workloadCount})`
   const successLine = isChecked
     ? 'no guarantee was violated; all faults are healed'
-    : 'all faults are healed; add --check to check the API’s guarantees'
+    : 'passed, without a check of the API’s guarantees; all faults are healed'
   const ending =
     undecidedReason !== undefined
       ? [wrapHints(`${undecidedReason}; all faults are healed`, 80)]

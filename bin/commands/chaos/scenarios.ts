@@ -58,7 +58,6 @@ const noOutcome: ScenariosOutcome = { scenarios: [], startupCauses: [], warnings
 const progressEveryMs = 500
 
 export async function testManifests(sources: readonly string[], options: ScenarioOptions): Promise<void> {
-  process.exitCode = exitCodeOf('chaos', 'error')
   prepareOutputs(sources, options)
   const acceptedIds = readAcceptedIds(options)
   const startedMs = performance.now()
@@ -87,7 +86,7 @@ export async function testManifests(sources: readonly string[], options: Scenari
   )
   writeAcceptedIds(options, { ...report, findings: [...report.findings, ...report.untested] })
   printReport(sources.map(describeSource).join(', '), report, options)
-  process.exitCode = exitCodeOf('chaos', report.result)
+  process.exitCode = exitCodeOf(report.result)
   exitWhenWritten()
 }
 

@@ -5,6 +5,7 @@ import type { Fault, FaultList, Injected } from '../../../lib/faults/index.js'
 import type { FirstWrite } from '../../../lib/hosts/threads/index.js'
 import { type FaultImpact, isSettled } from '../../../lib/observability/history/story/index.js'
 import { lagMsMax } from '../../../lib/tools/dashboard/stream/index.js'
+import { exitCodeOf } from '../../../lib/tools/findings/index.js'
 import {
   electionNoteLines,
   FaultReportLines,
@@ -65,7 +66,7 @@ export async function injectAndWait(
         { ...injected, ...faultReportJson(report), isInForce: report.isInForce, lagMs: follower.lagMs ?? null },
         text
       )
-      if (report.recoveredUs === undefined) process.exitCode ||= 1
+      if (report.recoveredUs === undefined) process.exitCode ||= exitCodeOf('failed')
       return
     }
   } finally {

@@ -3,7 +3,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { getOwn } from '../../../lib/runtime/std/index.js'
 import { jobsMax } from '../../../lib/testing/explore/runner/index.js'
-import { exitCodeOf } from '../../../lib/tools/findings/index.js'
 import {
   advanceMsMax,
   durationParser,
@@ -169,6 +168,4 @@ export const define = (command: Command): void =>
     .option('--junit <file>', 'also write the report as JUnit XML', parseFilePath)
     .addOption(outputOption())
     .addHelpText('after', example)
-    // Commander's usual exit code 1 would mean that there are findings.
-    .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : exitCodeOf('explore', 'error')))
     .action((_steps, _operator, flags: ExploreFlags) => runExploration(command.args, flags))

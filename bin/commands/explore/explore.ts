@@ -90,7 +90,7 @@ export async function runExploration(operands: readonly string[], flags: Explore
 }
 
 function printReport(report: Report, { output, showUnused = false }: ExploreFlags, junit: string | undefined): void {
-  process.exitCode = exitCodeOf('explore', report.result)
+  process.exitCode = exitCodeOf(report.result)
   if (output === 'json') writeJson(report)
   if (report.error !== undefined) writeError(`${formatReportText(report)}\n`)
   else if (output === 'text') write(`${formatReportText(report, { listsUnused: showUnused })}\n`)
@@ -98,7 +98,7 @@ function printReport(report: Report, { output, showUnused = false }: ExploreFlag
     if (junit !== undefined) writeFileSync(junit, formatJunitReport(report))
   } catch (error) {
     printError(error)
-    process.exitCode = exitCodeOf('explore', 'error')
+    process.exitCode = exitCodeOf('error')
   }
 }
 

@@ -13,7 +13,12 @@ import {
 } from '../../../lib/hosts/simulator/node/index.js'
 import { formatDuration } from '../../../lib/runtime/std/index.js'
 import type { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
-import { type SearchProgress, type SeedBatch, searchSeeds } from '../../../lib/tools/sim-command/search/index.js'
+import {
+  type SearchProgress,
+  type SeedBatch,
+  searchSeeds,
+  stoppedMessage
+} from '../../../lib/tools/sim-command/search/index.js'
 import type { SimCase } from '../../../lib/tools/sim-command/workloads/index.js'
 import { formatSteps } from '../../../lib/tools/user-actors/fault-steps/index.js'
 import { actorRulesGuarantee, type LoadedSystem } from '../../../lib/tools/user-actors/index.js'
@@ -76,7 +81,9 @@ export async function searchSystem(
     onSeedDone,
     () => isOver || session.isStopped()
   )
-  return { found: { ...searchResult, tookMs: searchResult.tookMs - guidedMs }, search }
+  const isUnfinished = search !== undefined && search.runs < search.runsPlanned && session.isStopped()
+  const undecided = isUnfinished ? stoppedMessage : searchResult.undecided
+  return { found: { ...searchResult, tookMs: searchResult.tookMs - guidedMs, undecided }, search }
 }
 
 async function searchGuided(

@@ -31,6 +31,13 @@ export async function withJunit(file: string | undefined, search: () => Promise<
     throw error
   })
   const cases = [...outcome.searchResult.lots.flatMap(batch => casesOf(batch, outcome)), ...(outcome.cases ?? [])]
+  const { undecided } = outcome.searchResult
+  if (undecided !== undefined && cases.every(({ result }) => result !== 'failure' && result !== 'error'))
+    cases.push({
+      attributes: { classname: 'sim', name: 'the search has a verdict' },
+      result: 'error',
+      message: undecided
+    })
   writeFileSync(file, formatJunitXml('kabuki sim', outcome.searchResult.tookMs, cases))
 }
 
@@ -65,7 +72,7 @@ function casesOf(
     ...rare.map(
       (name): TestCase => ({
         ...caseAttributes(`coverage of ${name}`),
-        result: 'failure',
+        result: 'error',
         message: formatRareEvent(name)
       })
     ),

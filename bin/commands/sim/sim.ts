@@ -100,7 +100,7 @@ export async function sim(options: SimOptions): Promise<SimOutcome> {
     if (options.output === 'json') writeData(formatSearchJson(searchResult, failureReports, judgement))
     else write(formatSummary(searchResult, failureReports))
     if (options.record !== undefined) appendSearchRecord(options.record, searchResult, failureReports, Date.now())
-    process.exitCode = exitCodeOf('sim', judgement.result)
+    process.exitCode = exitCodeOf(judgement.result)
     return { searchResult, failureReports, commandOf: replayCommandOf }
   } finally {
     await pool?.close()
@@ -256,5 +256,6 @@ export function formatSearchJson(
     isDone,
     ...rest
   }))
-  return `${JSON.stringify({ ok: result === 'passed', result, findings, virtualMs, processorMs, tookMs, workloads: workloadResults, shrunk: shrunkCases, ...extraFields }, null, 2)}\n`
+  const undecided = result === 'error' ? searchResult.undecided : undefined
+  return `${JSON.stringify({ ok: result === 'passed', result, undecided, findings, virtualMs, processorMs, tookMs, workloads: workloadResults, shrunk: shrunkCases, ...extraFields }, null, 2)}\n`
 }

@@ -12,7 +12,9 @@ import { formatDuration } from '../../../lib/runtime/std/index.js'
 import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
 import { exitCodeOf, type Judgement, type TestCase } from '../../../lib/tools/findings/index.js'
 import {
+  asksForRandomFaults,
   InThreadSeedRunner,
+  noFaultMessage,
   type SeedBatch,
   searchSeeds,
   shrinkFailure
@@ -39,6 +41,7 @@ import type { SimOutcome } from './junit.js'
 import { formatSearchJson, type SimOptions, trackSearchProgress } from './sim.js'
 import type { SearchCoverage } from './user-actors-coverage.js'
 import {
+  countFaults,
   formatFailureReport,
   formatSystemSummary,
   replayCommandsOf,
@@ -101,7 +104,7 @@ export async function simSystem(
   }
   try {
     const listsSeeds = options.output === 'json' || options.junit !== undefined
-    const { found: searchResult, search } =
+    const { found, search } =
       options.trace === undefined
         ? await searchSystem(session, reportProgress, {
             guidedRuns,
@@ -109,7 +112,11 @@ export async function simSystem(
             listsSeeds
           })
         : { found: await runWithTrace(options.trace, module, batch), search: undefined }
-    const [{ results = [] } = {}] = searchResult.lots
+    const [{ results = [] } = {}] = found.lots
+    const needsFault = asksForRandomFaults({ faults: system.faults, ...batch.options })
+    const hasFault = search !== undefined || results.some(result => countFaults(result) > 0)
+    const undecided = found.undecided ?? (needsFault && !hasFault ? noFaultMessage : undefined)
+    const searchResult = { ...found, undecided }
     for (const result of results) moveExecutedHandlers(result, session.executedHandlers)
     const failureReports = await failures.finish(results)
     const isSinglePassingSeed =
@@ -124,7 +131,7 @@ export async function simSystem(
     const judgement = judgeSearch(searchResult, reports, seedCase => replayCommandsOf(seedCase).repeat)
     if (options.output === 'json') writeData(systemJson(searchResult, reports, coverage, judgement))
     else write(formatSystemSummary(searchResult, singleResult, coverage))
-    process.exitCode = exitCodeOf('sim', judgement.result)
+    process.exitCode = exitCodeOf(judgement.result)
     return {
       searchResult,
       failureReports,

@@ -69,9 +69,11 @@ function verdictLines(searchResult: SearchResult, count: number): string[] {
     kinds.size === 0 ? 'without faults' : `under ${kinds.size} kind${kinds.size === 1 ? '' : 's'} of fault`
   if (hasSearchPassed(searchResult)) return [`No guarantee was violated in ${seedsText(count)}, ${faultsText}.`]
   if (count === 0) return ['No verdict: no seed finished.']
+  if (failing === 0 && searchResult.undecided !== undefined)
+    return [wrapHints(`No verdict: ${searchResult.undecided}.`, width)]
   if (failing === 0)
     return [
-      `Failed: no guarantee was violated in ${seedsText(count)}, but coverage was too low.`,
+      `No verdict: no guarantee was violated in ${seedsText(count)}, but coverage was too low.`,
       'To reach the events marked "too rare", try a longer --for or more --seeds.'
     ]
   const violating = batches.flatMap(({ results }) => results).filter(({ violations }) => violations.length > 0).length

@@ -95,7 +95,7 @@ export function formatSystemSummary(
   return `${lines.join('\n')}\n`
 }
 
-const countFaults = ({ strikes, story = [] }: SystemSeedResult): number =>
+export const countFaults = ({ strikes, story = [] }: SystemSeedResult): number =>
   strikes.filter(({ number }) => number > 0).length + story.filter(({ isFault }) => isFault).length
 
 export const formatFailureReport = (report: SystemFailureReport, seeds: number): string =>
@@ -195,8 +195,9 @@ function verdictOf(
   const stopped = isEarly
     ? `${search === undefined ? ' ' : '\n'}The search stopped early; ${planned} were planned.`
     : ''
-  if (!hasSearchPassed(searchResult))
+  if (crashed.length > 0 || results.some(isFailing))
     return `${search?.told !== undefined || results.some(({ violations }) => violations.length > 0) ? 'Failed' : 'No verdict'}: ${countSeeds(results.filter(isFailing), crashed)} of ${seedsText(count)} did not pass.${stopped}`
   if (search?.told !== undefined) return `Failed: ${seedsText(count)} passed, but guided run ${search.runs} did not.`
-  return `No invariant was violated in ${seedsText(count)}${search === undefined ? '' : ` and ${formatCount(search.runs, 'guided run')}`}.${stopped}`
+  if (searchResult.undecided !== undefined) return wrapText(`No verdict: ${searchResult.undecided}.`, 80)
+  return `No invariant was violated in ${seedsText(count)}${search === undefined ? '' : ` and ${formatCount(search.runs, 'guided run')}`}.`
 }

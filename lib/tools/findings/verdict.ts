@@ -25,8 +25,6 @@ export function judge(all: readonly Finding[], acceptedIds: readonly string[], i
   }
 }
 
-/** The commands were released with different codes for a run without a verdict. */
-const undecidedExitCodes = { chaos: 2, explore: 2, sim: 1, check: 3 }
+const exitCodes: Readonly<Record<Verdict, number>> = { passed: 0, failed: 1, error: 2 }
 
-export const exitCodeOf = (command: keyof typeof undecidedExitCodes, verdict: Verdict): number =>
-  ({ passed: 0, failed: 1, error: undecidedExitCodes[command] })[verdict]
+export const exitCodeOf = (verdict: Verdict): number => exitCodes[verdict]

@@ -34,7 +34,7 @@ t.test(
       // Reaching the search limit takes half a minute, so this case runs only in `npm run test:long`.
       ...(isLong
         ? ([
-            ['store-search-limit-unknown.jsonl', 3, /^unknown: 101 operations[\s\S]*undecided: the search gave up/]
+            ['store-search-limit-unknown.jsonl', 2, /^unknown: 101 operations[\s\S]*undecided: the search gave up/]
           ] as const)
         : [])
     ]

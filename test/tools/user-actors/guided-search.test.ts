@@ -175,7 +175,7 @@ t.test('invalid combinations of search flags are rejected', { timeout }, async t
     [[file, '--steps', ''], /--steps is empty/],
     [[file, '--steps', 'soon'], /"soon" is not a step/]
   ] as const)
-    t.match(await sim(...args), { code: 1, stderr }, args.join(' '))
+    t.match(await sim(...args), { code: 2, stderr }, args.join(' '))
 })
 
 t.test(

@@ -43,7 +43,7 @@ export function readProbeFlag(
     const { call, ...probe } = readProbeWithBounds(fields)
     if (fields.faults.length > 0) return `a valid probe (${fields.faults[0]})`
     return typeof call === 'string'
-      ? 'a Service or a pod; --check tests the API'
+      ? 'a Service or a pod; random faults test the API by themselves'
       : { ...probe, call, fields: written as object }
   } catch (error) {
     return `a YAML map (${(error as Error).message})`

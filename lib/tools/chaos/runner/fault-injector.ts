@@ -24,8 +24,8 @@ const stepWaitMsMax = 1_000
 export class LiveFaultInjector {
   /** The planned faults whose start time has been reached. */
   readonly attempted: LiveFault[] = []
-  /** The attempted faults that were rejected, usually because the controller they target was not running. */
-  readonly rejected: LiveFault[] = []
+  /** The attempted faults that were rejected, as when their target was not running, or that matched no request. */
+  readonly ineffective: LiveFault[] = []
   /** The distinct warnings that the cluster returned for the injected faults. */
   readonly warnings = new Set<string>()
   readonly #target: TargetCluster
@@ -107,13 +107,14 @@ export class LiveFaultInjector {
         ? this.#inject({ ...(fault as Fault), id })
         : this.#target.call({ method: 'clock', params: clock.begin }))
     } catch {
-      this.rejected.push(planned)
+      this.ineffective.push(planned)
       onEnded(true)
     }
     return async () => {
       if (clock?.end !== undefined)
         await withRetries(() => this.#target.call({ method: 'clock', params: clock.end as object }))
-      if (clock === undefined) await withRetries(() => this.#heal(id))
+      const record = clock === undefined ? await withRetries(() => this.#heal(id)) : undefined
+      if (record?.hits === 0 && !this.ineffective.includes(planned)) this.ineffective.push(planned)
       onEnded(false)
     }
   }
@@ -144,12 +145,14 @@ export class LiveFaultInjector {
     return name
   }
 
-  async #listActiveFaults(): Promise<readonly FaultRecord[]> {
-    return ((await this.#target.call({ method: 'faults', params: {} })) as FaultList).faults
+  async #listFaults(): Promise<FaultList> {
+    return (await this.#target.call({ method: 'faults', params: {} })) as FaultList
   }
 
-  async #heal(id: string): Promise<void> {
-    if ((await this.#listActiveFaults()).some(record => record.id === id))
+  /** Resolves to the record of the ended fault, or to undefined if the fault never started. */
+  async #heal(id: string): Promise<FaultRecord | undefined> {
+    if ((await this.#listFaults()).faults.some(record => record.id === id))
       await this.#target.call({ method: 'chaos', params: { action: 'heal', targets: [id] } })
+    return (await this.#listFaults()).ended.find(record => record.id === id)
   }
 }

@@ -1,5 +1,5 @@
-// Injects random faults into a running cluster, round after round. It can also check the API's guarantees and the
-// user's workloads.
+// Injects random faults into a running cluster, round after round. It checks the API's guarantees and the user's
+// workloads. A run passes only if a fault took effect and something was checked.
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -108,22 +108,26 @@ export class LiveRun {
     return violationFindings(this.violations, '').some(({ id }) => !this.#options.acceptedIds.includes(id))
   }
 
-  /** Whether the run gives a verdict on the user's workloads. */
-  get isVerdictRequested(): boolean {
-    return this.#options.isChecked || this.probers.length > 0
+  /** The reason why the run has no verdict although it found no violation, or undefined. */
+  get undecidedReason(): string | undefined {
+    if (this.#hasFailed) return undefined
+    if (this.#options.signal.aborted) return 'stopped before the verdict'
+    const reason = this.#describeMissingEvidence()
+    return reason === undefined ? undefined : `no verdict: ${reason}`
   }
 
-  /** The reason why the run cannot give the requested verdict although it found no violation, or undefined. */
-  get undecidedReason(): string | undefined {
-    const { signal, isChecked } = this.#options
-    if (!this.isVerdictRequested || this.#hasFailed) return undefined
-    if (signal.aborted) return 'stopped before the verdict'
-    if (this.#disturbance !== undefined) return `no verdict: ${this.#disturbance}, which can explain a failed check`
+  #describeMissingEvidence(): string | undefined {
+    const { isChecked } = this.#options
+    const { attempted, ineffective } = this.injector
+    if (this.#disturbance !== undefined) return `${this.#disturbance}, which can explain a failed check`
     if (this.probers.some(({ stats }) => stats.report().calls < callsMin))
-      return 'no verdict: a probe made only one call, so raise --for or lower `every`'
-    return isChecked && this.stats.counts().acknowledged === 0
-      ? 'no verdict: no write succeeded, so raise --for'
-      : undefined
+      return 'a probe made only one call, so raise --for or lower `every`'
+    if (attempted.length === 0) return 'no fault was injected, so raise --for'
+    if (attempted.length === ineffective.length) return 'no fault had an effect, so raise --for or change --faults'
+    if (isChecked && this.stats.counts().acknowledged === 0) return 'no write succeeded, so raise --for'
+    if (!isChecked && this.probers.length + this.workloadCount === 0)
+      return 'nothing was checked, so deploy a workload, add --probe or remove --no-check'
+    return undefined
   }
 
   /** Resolves when the time is up, a guarantee is violated, or the signal is aborted. */
@@ -167,8 +171,7 @@ export class LiveRun {
     const [silent] = await this.#findSilentProbes(initialProbeTimeoutMs)
     if (silent !== undefined)
       throw new Error(`${silent}. No faults were injected: a probe must succeed before the first fault`)
-    if (this.isVerdictRequested)
-      for (const task of [client.discover(), health.recordHealthy()]) await runTask(task, signal)
+    for (const task of [client.discover(), health.recordHealthy()]) await runTask(task, signal)
     this.#startedMs = host.nowMs()
     let isFinished = false
     const probing = runTask(

@@ -38,11 +38,10 @@ export function faultTargetsOf({ actors, machines }: ClusterStatus): LiveTargets
 }
 
 /** Tries `work` up to five times, because a component that is being healed may be slow to respond. */
-export async function withRetries(work: () => Promise<unknown>): Promise<void> {
+export async function withRetries<V>(work: () => Promise<V>): Promise<V> {
   for (let attempt = 1; ; attempt++) {
     try {
-      await work()
-      return
+      return await work()
     } catch (error) {
       if (attempt === 5) throw error
       await sleep(200)

@@ -3,16 +3,19 @@
 export { writeFailureFiles } from './failure-files.js'
 export { InThreadSeedRunner } from './in-thread-runner.js'
 export {
+  asksForRandomFaults,
   type BatchResult,
   formatRareEvent,
   hasSearchPassed,
+  noFaultMessage,
   nothingCheckedMessage,
   type SearchProgress,
   type SearchResult,
   type SeedBatch,
   searchSeeds,
   searchWorkloads,
-  shareOf
+  shareOf,
+  stoppedMessage
 } from './search.js'
 export {
   type FailingCase,

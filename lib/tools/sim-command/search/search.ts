@@ -46,6 +46,8 @@ export interface SearchResult<Name extends string = WorkloadName, Result extends
   /** The CPU time, summed over all threads. */
   readonly processorMs: number
   readonly tookMs: number
+  /** The reason why the search cannot pass, even if each of its seeds did. */
+  readonly undecided?: string | undefined
 }
 
 export interface SearchProgress {
@@ -65,8 +67,13 @@ export async function searchWorkloads(
   ...args: Parameters<typeof searchSeeds<WorkloadName, SeedResponse>>
 ): Promise<SearchResult> {
   const searchResult = await searchSeeds<WorkloadName, SeedResponse>(...args)
+  const hasFault = searchResult.lots.some(({ results }) =>
+    results.some(({ inflicted }) => Object.values(inflicted).some(count => count > 0))
+  )
+  const needsFault = searchResult.lots.some(({ lot }) => asksForRandomFaults(lot.options))
   return {
     ...searchResult,
+    undecided: searchResult.undecided ?? (needsFault && !hasFault ? noFaultMessage : undefined),
     lots: searchResult.lots.map(batchResult => ({
       ...batchResult,
       results: undecidedIfIdle(batchResult.results),
@@ -85,6 +92,12 @@ function undecidedIfIdle(results: readonly SeedResponse[]): readonly SeedRespons
 }
 
 export const nothingCheckedMessage = 'nothing was checked, because no write succeeded'
+export const noFaultMessage = 'no fault was injected. Try a longer --for or another --seed, or pass --faults none'
+export const stoppedMessage = 'the search stopped early. To get a verdict sooner, pass fewer --seeds'
+
+/** A run that repeats chosen faults, or asks for none, may pass without a fault. */
+export const asksForRandomFaults = ({ faults, strikes, steps }: RunOptions): boolean =>
+  faults?.length !== 0 && strikes === undefined && steps === undefined
 
 /**
  * Runs the seeds of all batches. Once `isStopped` returns true, it starts no more seeds and returns the results so far.
@@ -121,7 +134,8 @@ export async function searchSeeds<Name extends string, Result extends RunVerdict
     lots: batches.map((batch, index) => summarizeBatch(batch, runResults[index] ?? [], crashed[index] ?? [])),
     virtualMs,
     processorMs: (user + system) / 1000,
-    tookMs: performance.now() - startedMs
+    tookMs: performance.now() - startedMs,
+    undecided: done + failures.length < tasks.length ? stoppedMessage : undefined
   }
 }
 
@@ -169,7 +183,8 @@ function summarizeBatch<Name extends string, Result extends RunVerdict>(
   return { lot: batch, results, crashed: [...crashed].sort((a, b) => a.seed - b.seed), rare: [] }
 }
 
-export const hasSearchPassed = ({ lots: batches }: SearchResult<string, RunVerdict>): boolean =>
+export const hasSearchPassed = ({ lots: batches, undecided }: SearchResult<string, RunVerdict>): boolean =>
+  undecided === undefined &&
   batches.some(({ results }) => results.length > 0) &&
   batches.every(({ results, crashed, rare }) => crashed.length === 0 && rare.length === 0 && !results.some(isFailing))
 

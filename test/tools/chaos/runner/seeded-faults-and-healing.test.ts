@@ -94,15 +94,20 @@ t.test('a fault that evicts pods needs a second node', async t => {
 })
 
 /** A fake cluster that only tracks its list of faults. */
-function fakeCluster(faults, onFault = () => undefined) {
+function fakeCluster(faults, onFault = () => undefined, hitsOf = _ => undefined) {
+  const ended = []
   const calls = []
   const call = async ({ method, params }) => {
-    if (method === 'faults') return { faults }
+    if (method === 'faults') return { faults, ended }
     calls.push(
       `${params.action} ${params.action === 'heal' ? faults.find(({ id }) => id === params.targets[0])?.targets : params.targets}`
     )
     if (params.action !== 'heal') faults.push({ id: params.id, fault: params, targets: params.targets })
-    else faults = faults.filter(({ id }) => id !== params.targets[0])
+    else {
+      const healed = faults.find(({ id }) => id === params.targets[0])
+      ended.push({ ...healed, hits: hitsOf(healed.fault) })
+      faults = faults.filter(record => record !== healed)
+    }
     onFault()
   }
   return { calls, call }
@@ -137,6 +142,18 @@ t.test('a run adds its faults on top of existing ones, and heals only its own', 
   )
   t.strictSame(target.calls, ['cut worker-1', 'kill worker-2', 'heal worker-1', 'heal worker-2'])
   t.strictSame((await target.call({ method: 'faults', params: {} })).faults, faults)
+})
+
+t.test('a fault that matched no request had no effect', async t => {
+  const hits = { 'user/idle': 0, 'user/busy': 3 }
+  const injector = new LiveFaultInjector(fakeCluster([], undefined, ({ targets }) => hits[targets[0]]))
+  const plan = [
+    plannedFault('reject', 'user/idle'),
+    plannedFault('reject', 'user/busy'),
+    plannedFault('cut', 'worker-1')
+  ]
+  await injector.run(plan, 1, new AbortController().signal)
+  t.strictSame(injector.ineffective, [plan[0]])
 })
 
 t.test('a fault waits until a conflicting one has healed, but others do not', async t => {

@@ -119,7 +119,7 @@ t.test('a search of at least 20 seeds fails if fewer than a tenth of them reach 
     t.strictSame(outcome.lots[0]?.rare, rare, `${seedsWithEvent} of ${count}`)
     t.equal(hasSearchPassed(outcome), rare.length === 0)
     if (rare.length > 0)
-      t.match(formatSummary(outcome, []), /too rare: election occurs in less than 10 % of seeds\n.*Failed/s)
+      t.match(formatSummary(outcome, []), /too rare: election occurs in less than 10 % of seeds\n.*No verdict/s)
   }
   const none = await runSearch(batchOf(50, { options: { faults: [] } }), seed =>
     resultOf(seed, { events: {}, inflicted: {} })
