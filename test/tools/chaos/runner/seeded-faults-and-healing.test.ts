@@ -109,6 +109,7 @@ function fakeCluster(faults, onFault = () => undefined, hitsOf = _ => undefined)
       faults = faults.filter(record => record !== healed)
     }
     onFault()
+    return {}
   }
   return { calls, call }
 }
