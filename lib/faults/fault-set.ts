@@ -8,6 +8,8 @@ import { hasNoTargets, healableUnitsOf } from './targets-left-after-healing.js'
 
 export interface ActiveFault extends ResolvedFault {
   readonly fault: Fault
+  /** See `fault-owners.ts`. A fault that a user injects by hand has no owner. */
+  readonly owner?: string | undefined
   /** The affected targets. This shrinks when some of them are healed or resumed. */
   hit: AffectedTargets
   /** True if the fault keeps components down or paused. `resume` ends such a fault, and a plain `heal` does not. */

@@ -1,6 +1,7 @@
 // The record in which a fault is listed and reported, both while it is active and after it has ended.
 
 import { type Fault, faultKindOf } from './catalogue.js'
+import type { OwnerRecord } from './fault-owners.js'
 import type { ActiveFault } from './fault-set.js'
 import { describeFault, formatFault } from './format-fault.js'
 import type { FaultHitCounts } from './injector-backend-interface.js'
@@ -9,6 +10,8 @@ import { affectedNames, formatNames } from './message-formatting.js'
 export interface FaultRecord {
   readonly id: string
   readonly fault: Fault
+  /** Identifies the run of an experiment that injected the fault, if one did. */
+  readonly owner?: string
   /** The affected addresses, machines or pods, such as `pod/default/web-0`. */
   readonly targets: readonly string[]
   /** The fault as command-line arguments. */
@@ -34,10 +37,12 @@ export interface FaultList {
   readonly faults: readonly FaultRecord[]
   /** The most recently ended faults. */
   readonly ended: readonly FaultRecord[]
+  /** This is present if the list is limited to an owner that has injected a fault since the cluster started. */
+  readonly owner?: OwnerRecord
 }
 
 export function faultRecordOf(
-  { id, fault, hit, warnings = [], sinceMs, untilMs }: ActiveFault,
+  { id, fault, owner, hit, warnings = [], sinceMs, untilMs }: ActiveFault,
   hits?: FaultHitCounts
 ): FaultRecord {
   const names = [affectedNames(hit), hit.sides[1]]
@@ -45,6 +50,7 @@ export function faultRecordOf(
   return {
     id,
     fault,
+    ...(owner !== undefined && { owner }),
     targets: names.flat(),
     text: formatFault(fault),
     sentence: describeFault({ ...fault, targets: displayTargets }),

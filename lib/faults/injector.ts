@@ -3,7 +3,7 @@
 // the host after each change.
 //
 // A rejected fault has no effect. `heal --all` ends every fault, even one that is still starting, without querying the
-// cluster.
+// cluster. A caller that names an owner lists and ends only the faults of that owner.
 
 import { awaitAll, awaitResult, type FaultSteps } from './await-results-in-generators.js'
 import { type Fault, faultKindOf, findFaultKind } from './catalogue.js'
@@ -13,6 +13,7 @@ import { FaultError } from './fault.js'
 import { FaultHistory, type FaultStart } from './fault-history.js'
 import { type AffectedTargets, noTargets, type ResolvedFault } from './fault-kind-definition.js'
 import { warningLine, warningsOf } from './fault-limitation-warnings.js'
+import { FaultOwners, faultsChangedBy, faultsOf, limitPlan } from './fault-owners.js'
 import { type ActiveFault, FaultSet } from './fault-set.js'
 import { type FaultList, type FaultRecord, faultRecordOf, formatHitCount } from './fault-status-record.js'
 import {
@@ -63,6 +64,7 @@ const warningsMax = 20
 export class Injector {
   readonly #host: FaultHost
   readonly #faults = new FaultSet()
+  readonly #owners = new FaultOwners()
   readonly #starting = new Set<ActiveFault>() // The faults whose initial actions have not completed yet.
   readonly #timers = new Map<ActiveFault, () => void>()
   readonly #ended: FaultRecord[] = []
@@ -89,26 +91,32 @@ export class Injector {
     return () => this.#listeners.delete(listener)
   }
 
-  *list(): FaultSteps<FaultList> {
+  *list(owner?: string): FaultSteps<FaultList> {
     const hits = yield* this.#hitsOf(this.#faults.all)
-    const faults = this.#faults.all.filter(active => !this.#starting.has(active))
-    return { faults: faults.map(active => faultRecordOf(active, hits)), ended: [...this.#ended] }
+    const faults = faultsOf(this.#faults.all, owner).filter(active => !this.#starting.has(active))
+    const record = owner === undefined ? undefined : this.#owners.get(owner)
+    return {
+      faults: faults.map(active => faultRecordOf(active, hits)),
+      ended: faultsOf(this.#ended, owner),
+      ...(record && { owner: record })
+    }
   }
 
   /** Throws a FaultError if the fault is rejected. */
-  *inject(value: unknown): FaultSteps<Injected> {
+  *inject(value: unknown, owner?: string): FaultSteps<Injected> {
     const sinceMs = this.#host.nowMs()
     const fault = readFault(value)
-    if (faultKindOf(fault).endsFaults === true) return yield* this.#heal(fault, sinceMs)
-    const existing = this.#findDuplicate(fault)
+    if (owner !== undefined) this.#owners.add(owner)
+    if (faultKindOf(fault).endsFaults === true) return yield* this.#heal(fault, sinceMs, owner)
+    const existing = this.#findDuplicate(fault, owner)
     if (existing !== undefined) return existing
     const { actions, staysActive, killed, ...planned } = yield* this.#plan(fault)
     if (this.#faults.all.length >= activeFaultsMax)
       throw new FaultError(`${activeFaultsMax} faults are active: \`kabuki chaos heal --all\` ends them`)
     return (
-      this.#findDuplicate(fault) ??
+      this.#findDuplicate(fault, owner) ??
       (yield* this.#start(
-        { id: fault.id ?? this.#nextId(fault), fault, ...planned, sinceMs },
+        { id: fault.id ?? this.#nextId(fault), fault, owner, ...planned, sinceMs },
         { actions, staysActive, killed }
       ))
     )
@@ -130,7 +138,8 @@ export class Injector {
     const faults = this.#faults.all.filter(
       ({ fault, hit }) => fault.action === 'shutdown' && hit.machines.includes(machine)
     )
-    if (faults.length === 0) return
+    const [cause] = faults
+    if (cause === undefined) return
     for (const active of faults) {
       const { hit, fault } = active
       const [machines, held] = [
@@ -143,7 +152,7 @@ export class Injector {
       if (fault.forMs !== undefined) this.#host.after(fault.forMs, () => this.#end([], remainingOf))
     }
     yield* this.#applyConditions()
-    yield* this.#perform([{ act: 'kill', target: machine, power: false, stayDown: true }])
+    yield* this.#perform([{ act: 'kill', target: machine, power: false, stayDown: true }], cause)
   }
 
   /**
@@ -162,11 +171,13 @@ export class Injector {
 
   // Starting
 
-  /** A fault with an id is idempotent, so a caller can safely retry it. */
-  #findDuplicate(fault: Fault): Injected | undefined {
+  /** A fault with an id is idempotent, so its owner can safely retry it. */
+  #findDuplicate(fault: Fault, owner: string | undefined): Injected | undefined {
     const active = fault.id === undefined ? undefined : this.#faults.get(fault.id)
     if (active === undefined) return undefined
-    if (JSON.stringify(active.fault) !== JSON.stringify(fault))
+    if (active.owner !== undefined && active.owner !== owner)
+      throw new FaultError(`a fault of a running experiment has the id ${active.id}: choose another id`, ['id'])
+    if (active.owner !== owner || JSON.stringify(active.fault) !== JSON.stringify(fault))
       throw new FaultError(`another active fault has the id ${active.id}: \`kabuki chaos heal ${active.id}\` ends it`, [
         'id'
       ])
@@ -220,7 +231,7 @@ export class Injector {
       if (staysActive) yield* this.#applyConditions()
       reports = isHealed()
         ? [{ description: `${id} was ended before it began`, files: [] }]
-        : yield* this.#perform(actions)
+        : yield* this.#perform(actions, active)
     } catch (error) {
       this.#faults.delete(active)
       yield* this.#applyConditions()
@@ -254,7 +265,10 @@ export class Injector {
    * Performs the actions. Killing a paused container also ends its pause, because a container never restarts at the
    * same address.
    */
-  *#perform(actions: readonly HostAction[]): FaultSteps<readonly ActionReport[]> {
+  *#perform(
+    actions: readonly HostAction[],
+    cause: Pick<ActiveFault, 'fault' | 'owner'>
+  ): FaultSteps<readonly ActionReport[]> {
     const results = yield* awaitAll(actions.map(hostAction => this.#host.perform(hostAction)))
     const killed = new Set(
       actions.flatMap(hostAction =>
@@ -262,10 +276,13 @@ export class Injector {
       )
     )
     const hasContainer = ({ hit }: ActiveFault): boolean => hit.held.some(isTransient)
-    if (killed.size > 0 && this.#faults.all.some(hasContainer))
-      yield* this.#end([], active =>
-        hasContainer(active) ? withoutComponents(active.hit, killed, isTransient) : active.hit
-      )
+    const remainingOf = (active: ActiveFault): AffectedTargets =>
+      hasContainer(active) ? withoutComponents(active.hit, killed, isTransient) : active.hit
+    if (killed.size > 0 && this.#faults.all.some(hasContainer)) {
+      const unpaused = faultsChangedBy({ faultsToEnd: [], remainingOf, actions: [] }, this.#faults.all)
+      this.#owners.recordEnding(unpaused, cause.fault, cause.owner)
+      yield* this.#end([], remainingOf)
+    }
     return results.map(result => (typeof result === 'string' ? { description: result, files: [] } : result))
   }
 
@@ -286,14 +303,17 @@ export class Injector {
 
   // Ending ---------------------------------------------------------------------------------------------
 
-  *#heal(fault: Fault, sinceMs: number): FaultSteps<Injected> {
-    const { faultsToEnd, remainingOf, actions, hit, message } = yield* this.#planHealing(fault)
+  *#heal(fault: Fault, sinceMs: number, owner: string | undefined): FaultSteps<Injected> {
+    const unlimited = yield* this.#planHealing(fault, owner)
+    const plan = owner === undefined ? unlimited : limitPlan(unlimited, faultsOf(this.#faults.all, owner))
+    const { faultsToEnd, remainingOf, actions, hit, message } = plan
     yield* this.#validateActions(actions)
+    this.#owners.recordEnding(faultsChangedBy(plan, this.#faults.all), fault, owner)
     const id = fault.id ?? `${fault.action}-${this.#count}`
     const paused = pausedPods(this.#faults.all)
     const ended = yield* this.#end(faultsToEnd, remainingOf)
     const warnings = paused.length === 0 ? [] : resumeWarnings(paused, this.#faults.all, this.conditions.parts)
-    const descriptions = (yield* this.#perform(actions)).map(({ description }) => description)
+    const descriptions = (yield* this.#perform(actions, { fault, owner })).map(({ description }) => description)
     const endedById = ended.find(entry => entry.id === fault.targets[0])
     const record = {
       ...faultRecordOf({ id, fault, hit, holdsComponents: false, warnings, sinceMs }),
@@ -306,7 +326,7 @@ export class Injector {
     const unreported = ended.filter(entry => message === undefined || fault.all === true || !isInMessage(entry))
     const lines = unreported.map(entry => `ended ${entry.id}: ${entry.text}${hitCountSuffix(entry)}`)
     // `heal` does not end a pause and `resume` does not end a cut, so list what is still active.
-    const stillActive = this.#faults.all
+    const stillActive = faultsOf(this.#faults.all, owner)
       .filter(entry => fault.targets.every((text, at) => entry.fault.targets[at] === text))
       .map(entry => entry.id)
     const hint =
@@ -320,15 +340,16 @@ export class Injector {
     )
   }
 
-  *#planHealing(fault: Fault): FaultSteps<HealingPlan> {
-    const pods = needsCurrentPods(fault, this.#faults.all)
+  *#planHealing(fault: Fault, owner?: string): FaultSteps<HealingPlan> {
+    const ownFaults = (): ActiveFault[] => faultsOf(this.#faults.all, owner)
+    const pods = needsCurrentPods(fault, ownFaults())
       ? (yield* awaitResult(this.#host.topology({ pods: true }))).pods
       : []
-    const directPlan = planHealingWithoutTopology(fault, this.#faults.all, pods)
+    const directPlan = planHealingWithoutTopology(fault, ownFaults(), pods)
     if (directPlan !== undefined) return directPlan
     const topology = yield* awaitResult(this.#host.topology(topologyQueryFor(fault)))
     try {
-      return planHealingWithTopology(fault, this.#faults.all, topology)
+      return planHealingWithTopology(fault, ownFaults(), topology)
     } catch (error) {
       const [id = '', second] = fault.targets
       const endedRecord = this.#ended.findLast(record => record.id === id)

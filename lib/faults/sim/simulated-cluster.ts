@@ -139,7 +139,7 @@ export class SimulatedCluster {
    * Injects a fault, given in any form that `readFault` accepts. It completes immediately unless it needs a request,
    * such as listing pods. `sentence` replaces the description that the observer receives.
    */
-  inject(fault: unknown, sentence?: string): PendingResult<FaultOutcome> {
+  inject(fault: unknown, sentence?: string, owner?: string): PendingResult<FaultOutcome> {
     const rejection = this.#spec.rejectionOf?.(String((fault as { readonly action?: unknown } | undefined)?.action))
     if (rejection !== undefined)
       return { done: true, value: { ok: false, text: rejection, error: new FaultError(rejection) } }
@@ -148,7 +148,7 @@ export class SimulatedCluster {
     const attempt = (): void => {
       this.#bufferedRecords = []
       this.#sentenceOverride = sentence
-      runSteps(this.injector.inject(fault), outcome => {
+      runSteps(this.injector.inject(fault, owner), outcome => {
         if (outcome instanceof NoLeaderError && this.world.nowMs < startedMs + outcome.waitMs)
           return this.world.at(this.world.nowMs + electionPollMs, attempt)
         pending.done = true
@@ -177,8 +177,8 @@ export class SimulatedCluster {
   }
 
   /** Lists the active faults with their hit counts, and the faults that have ended. */
-  list(): PendingResult<FaultList> {
-    return pendingOf(this.injector.list())
+  list(owner?: string): PendingResult<FaultList> {
+    return pendingOf(this.injector.list(owner))
   }
 
   parts(): readonly ComponentInfo[] {

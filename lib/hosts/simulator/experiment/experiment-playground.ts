@@ -111,9 +111,9 @@ export class ExperimentPlayground extends ScriptedWorld {
   /** A fault without the path of a step is one of the repairs at the experiment's end. */
   #injectOwnFault(fault: Fault, path: string | undefined): PendingResult<FaultOutcome> {
     const hasActed = this.performedActions.length > 0
-    if (path === undefined) return hasActed ? skippedRepair : this.#host.injectNow(fault)
+    if (path === undefined) return hasActed ? skippedRepair : this.#host.injectOwn(fault)
     const { injectedFaults } = this
-    const outcome = this.#host.injectNow(fault)
+    const outcome = this.#host.injectOwn(fault)
     injectedFaults.follow({ step: this.#stepPaths.indexOf(path) + 1 }, this.nowUs, outcome)
     // The user may already have healed what a step heals.
     return hasActed && outcome.value?.ok === false && faultKindOf(fault).endsFaults === true ? skippedRepair : outcome

@@ -61,7 +61,7 @@ export interface SimulateExperimentOptions {
   readonly onHistory?: ((record: HistoryRecord) => void) | undefined
   /** What an interactive run observes in addition to the trace. */
   readonly observing?: Pick<WorldObserver, 'wantsDetails' | 'onSend'>
-  /** Takes the experiment's faults in place of `injectNow`. */
+  /** Takes the experiment's faults in place of `injectOwn`. */
   readonly injectFault?: (fault: Fault, path: string | undefined) => SimulatedResult<FaultOutcome>
 }
 
@@ -69,6 +69,9 @@ type FactsListener = (address: string, facts: ActorFacts | undefined) => void
 
 const ticksPerYield = 100
 const startMsMax = 60_000
+/** The store's first election can need several rounds, each of up to twice the election timeout. */
+const startElectionTimeoutsMax = 10
+const faultOwner = 'experiment'
 
 /** Yields the run after each virtual second, so that its caller can show it or interrupt it. */
 export function* simulateExperiment(
@@ -100,6 +103,7 @@ export class SimulatedHost implements ExperimentHost {
   readonly #objects = new StoredObjects()
   readonly #history = new ClusterHistory()
   readonly #nodeCount: number
+  readonly #startMsMax: number
   readonly #apiservers: readonly string[]
   readonly #loadControllerSupervisor: ControllerSupervisorLoader | undefined
   /** This is absent if the cluster has no nodes. */
@@ -119,7 +123,7 @@ export class SimulatedHost implements ExperimentHost {
     { cast, loadControllerSupervisor, seed, record, onHistory, observing, injectFault }: SimulateExperimentOptions
   ) {
     this.trace = record
-    this.#injectFault = injectFault ?? (fault => this.injectNow(fault))
+    this.#injectFault = injectFault ?? (fault => this.injectOwn(fault))
     this.#loadControllerSupervisor = loadControllerSupervisor
     const config = { ...defaultClusterConfig, ...cluster, runtime: 'simulated', unknownImages: 'simulate' } as const
     if (!cast.resources.has(versionedResourceName(config.kubernetesVersion, 'schemas.json')))
@@ -158,6 +162,7 @@ export class SimulatedHost implements ExperimentHost {
     const servers = new PodServers(this.cluster, this.#objects, nodes, addresses)
     this.cluster.network.peers = servers
     this.#startRelay = proberArgs && (() => new ProbeRelay(this.cluster.world, nodes, servers, proberArgs))
+    this.#startMsMax = startMsMax + startElectionTimeoutsMax * (config.electionTimeoutMs ?? 0)
     this.#nodeCount = Object.keys(podPrefixes).length
     this.#apiservers = machines
       .flatMap(({ children }) => children)
@@ -170,14 +175,21 @@ export class SimulatedHost implements ExperimentHost {
     })
   }
 
-  /** Uses the same criteria as `kabuki up`: leaders are elected, and every node accepts pods. */
+  /**
+   * Uses the same criteria as `kabuki up`: leaders are elected, and every node accepts pods. It waits for no work of a
+   * component that the cluster lacks.
+   */
   get isReady(): boolean {
-    const nodes = this.#objects
-      .list<TracedObject>('minions')
-      .filter(node => healthOf(node).level === 'good' && (node.spec?.taints ?? []).length === 0)
-    if (nodes.length < this.#nodeCount || this.#objects.get('serviceaccounts', 'default/default') === undefined)
+    const nodes = this.#objects.list<TracedObject>('minions').filter(node => healthOf(node).level === 'good')
+    if (nodes.length < this.#nodeCount || this.#objects.get('namespaces', 'default') === undefined) return false
+    const parts = this.cluster.parts()
+    const has = (role: string): boolean => parts.some(part => part.role === role)
+    const hasLeader = (role: string): boolean => parts.some(part => part.role === role && part.leads === true)
+    const isTainted = nodes.some(({ spec }) => (spec?.taints ?? []).length > 0)
+    if (has('node-lifecycle-controller') && isTainted) return false
+    if (has('serviceaccount-controller') && this.#objects.get('serviceaccounts', 'default/default') === undefined)
       return false
-    return this.cluster.parts().some(({ role, leads }) => role === 'scheduler' && leads === true)
+    return ['controller-manager', 'scheduler'].filter(has).every(hasLeader)
   }
 
   start(): void {
@@ -187,7 +199,10 @@ export class SimulatedHost implements ExperimentHost {
   /** Returns whether the cluster is ready. It throws if the start has taken too long. */
   checkStart(): boolean {
     if (this.isReady) return true
-    if (this.nowMs() > startMsMax) throw new Error(`the simulated cluster is not ready after ${startMsMax / 1000} s`)
+    if (this.nowMs() > this.#startMsMax)
+      throw new Error(
+        `the simulated cluster is not ready after ${this.#startMsMax / 1000} s: check the options in \`cluster\``
+      )
     return false
   }
 
@@ -257,9 +272,14 @@ export class SimulatedHost implements ExperimentHost {
     return this.cluster.topology(query)
   }
 
-  injectNow(fault: Fault): SimulatedResult<FaultOutcome> {
+  /** Without an owner, the fault is that of a user, and can end those of the experiment. */
+  injectNow(fault: Fault, owner?: string): SimulatedResult<FaultOutcome> {
     this.#relay?.finishCalls()
-    return this.cluster.inject(fault)
+    return this.cluster.inject(fault, undefined, owner)
+  }
+
+  injectOwn(fault: Fault): SimulatedResult<FaultOutcome> {
+    return this.injectNow(fault, faultOwner)
   }
 
   inject(fault: Fault, path?: string): PendingResult<Injected> {
@@ -279,7 +299,8 @@ export class SimulatedHost implements ExperimentHost {
 
   faults(): PendingResult<FaultList> {
     // Only the hits of an API rule change while a fault is active.
-    if (this.#faults?.value?.faults.every(({ hits }) => hits === undefined) !== true) this.#faults = this.cluster.list()
+    if (this.#faults?.value?.faults.every(({ hits }) => hits === undefined) !== true)
+      this.#faults = this.cluster.list(faultOwner)
     return this.#faults
   }
 

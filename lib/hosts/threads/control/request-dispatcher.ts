@@ -81,6 +81,13 @@ export async function handleControlRequest(
       return (await cluster.faults()).inject(params)
     case 'faults':
       return (await cluster.faults()).list()
+    case 'injectOwnFault': {
+      if (cluster.isStopping) throw new Error(clusterStoppingMessage)
+      const { fault, owner } = params as { readonly fault: unknown; readonly owner: string }
+      return (await cluster.faults()).inject(fault, owner)
+    }
+    case 'ownFaults':
+      return (await cluster.faults()).list((params as { readonly owner: string }).owner)
     case 'experiment':
     case 'startExperiment':
     case 'stopExperiment':

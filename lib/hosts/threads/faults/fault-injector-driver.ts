@@ -45,11 +45,11 @@ export class FaultDriver {
   }
 
   /** Injects a fault. Rejects with a `FaultError` if the fault is invalid or not allowed. */
-  async inject(value: unknown): Promise<Injected> {
+  async inject(value: unknown, owner?: string): Promise<Injected> {
     const fault = readFault(value)
     const inject = async (): Promise<Injected> => {
       if (this.#kernel !== undefined) await this.#checkKernel(fault)
-      return retryUntilLeaderElected(() => this.injector.inject(fault))
+      return retryUntilLeaderElected(() => this.injector.inject(fault, owner))
     }
     if (faultKindOf(fault).isExclusive !== true) return inject()
     // Exclusive faults run one at a time. Otherwise two of them could both pass their checks before either had taken
@@ -75,8 +75,8 @@ export class FaultDriver {
     return retryUntilLeaderElected(() => this.injector.resolve(value))
   }
 
-  list(): Promise<FaultList> {
-    return runSteps(this.injector.list())
+  list(owner?: string): Promise<FaultList> {
+    return runSteps(this.injector.list(owner))
   }
 
   topology(wanted: TopologyQuery): Promise<FaultTopology> {

@@ -32,8 +32,12 @@ export interface ExperimentHost {
     onEvent: (event: WatchEvent<ApiObject>) => void
   ): PendingResult<ApiResult<unknown>>
   topology(query: TopologyQuery): PendingResult<FaultTopology>
-  /** `path` is that of the fault's step. The repairs at the end of a run have none. */
+  /**
+   * Injects a fault that belongs to this run. A fault such as `heal` ends only those. `path` is that of the fault's step.
+   * The repairs at the end of a run have none.
+   */
   inject(fault: Fault, path?: string): PendingResult<Injected>
+  /** Lists the faults of this run. */
   faults(): PendingResult<FaultList>
   /** Starts a user's controller on its own machine. It is done once the controller has listed its kinds. */
   addController(controller: NewController): PendingResult<unknown>

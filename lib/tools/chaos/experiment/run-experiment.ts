@@ -180,6 +180,7 @@ export class ExperimentRun {
     errors.push(...(yield* this.#collectErrors(controllers.remove(), false)))
     const { file, question, answer, sharedClusterNote } = this.#experiment
     const { host, executor, probers } = this.#context
+    if (executor.interference !== undefined) errors.push(executor.interference)
     const clock = this.#clock()
     const notes = [
       ...this.#unfiredRuleNotes(),

@@ -1,6 +1,13 @@
 // Performs the single steps of an experiment, and remembers what must be undone.
 
-import { type Fault, type FaultRecord, faultKindOf, formatFault, type Injected } from '../../../faults/index.js'
+import {
+  type Fault,
+  type FaultList,
+  type FaultRecord,
+  faultKindOf,
+  formatFault,
+  type Injected
+} from '../../../faults/index.js'
 import type { ApiResult } from '../../../kubernetes/client/index.js'
 import {
   assert,
@@ -96,11 +103,20 @@ function describeInjection(fault: Fault, targets: readonly string[]): string {
   return `\`${formatFault(fault)}\``
 }
 
+/** `list` is that of a run that has injected a fault. */
+function interferenceIn({ owner }: FaultList): string | undefined {
+  if (owner === undefined) return 'the cluster restarted, which ended the faults of this experiment: run it again'
+  if (owner.interference === undefined) return undefined
+  return `${owner.interference} from outside this experiment: run it again, and leave its faults alone`
+}
+
 export class StepExecutor {
   readonly disruptions: Disruption[] = []
   readonly clockSteps: ClockSteps
   /** When the latest step that can change the cluster ended. */
   lastActionMs = Number.NEGATIVE_INFINITY
+  /** Says how a fault ended before the experiment meant it to, if one did. This is set by `heal`. */
+  interference: string | undefined
   readonly #host: ExperimentHost
   readonly #client: ExperimentApiClient
   readonly #observer: ConditionObserver
@@ -396,16 +412,17 @@ export class StepExecutor {
    */
   *heal(): Task<readonly FaultRecord[]> {
     for (const { response } of this.injections) while (!response.done) yield
-    const isOwn = ({ id }: FaultRecord): boolean => this.injections.some(({ response }) => response.value?.id === id)
     const { faults } = yield* awaitResult(this.#host.faults())
-    const healings = faults.filter(isOwn).map(({ id }) => this.#host.inject({ action: 'heal', targets: [id] }))
+    const healings = faults.map(({ id }) => this.#host.inject({ action: 'heal', targets: [id] }))
     for (const healing of healings) yield* awaitResult(healing)
     for (const node of this.#cordoned) {
       const { holds, text } = yield* this.#observer.pollUntil(() => this.#uncordon(node), true, uncordonTimeoutMs)
       if (!holds) throw new ExperimentRunError(`${node} is still cordoned: ${text}`)
     }
     this.#cordoned.clear()
-    this.#endedFaults = (yield* awaitResult(this.#host.faults())).ended.filter(isOwn)
+    const list = yield* awaitResult(this.#host.faults())
+    this.#endedFaults = list.ended
+    if (this.injections.some(({ response }) => response.value !== undefined)) this.interference = interferenceIn(list)
     return this.#endedFaults
   }
 

@@ -1,6 +1,7 @@
 // Runs an experiment against a cluster that runs in worker threads. The host uses HTTPS for the API, and the control
 // socket for everything else.
 
+import { randomUUID } from 'node:crypto'
 import { constants } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ProcessGroup } from '../../../io/process/node/index.js'
@@ -97,6 +98,7 @@ function createHost(
   options: ClusterControls
 ): ExperimentHost {
   const { control, advanceClock, directory, headers = {} } = options
+  const owner = randomUUID()
   let calls = 0
   const nextConnection = (): ApiConnection => connections[calls++ % connections.length] as ApiConnection
   const callControl = <V>(method: string, params: object): PendingResult<V> =>
@@ -118,8 +120,8 @@ function createHost(
       return toPendingResult(ended.then(error => (error === undefined ? ok(undefined) : failed(error))))
     },
     topology: query => callControl('targets', query),
-    inject: fault => callControl('chaos', fault),
-    faults: () => callControl('faults', {}),
+    inject: fault => callControl('injectOwnFault', { fault, owner }),
+    faults: () => callControl('ownFaults', { owner }),
     addController: controller => callControl('addController', controller),
     removeController: name => callControl('removeController', { name }),
     advanceClock: byMs => toPendingResult(advanceClock(byMs) as Promise<AdvanceResult>),
