@@ -4,7 +4,7 @@
 import { catalogUrl, quoteShellArg } from '../../lib/hosts/threads/index.js'
 import { formatCount, formatDuration } from '../../lib/runtime/std/index.js'
 import { exitCodeOf } from '../../lib/tools/findings/index.js'
-import { asksForRandomFaults, noFaultMessage } from '../../lib/tools/sim-command/search/index.js'
+import { asksForFaults, noFaultMessage } from '../../lib/tools/sim-command/search/index.js'
 import {
   generateFaultSchedule,
   type LoadedSystem,
@@ -62,7 +62,7 @@ export async function run(file: string, options: RunOptions): Promise<void> {
     record
   }).finally(() => trace?.close())
   lines.end()
-  const result = requireEvidence(outcome, asksForRandomFaults({ faults: faultNames ?? system.faults }))
+  const result = requireEvidence(outcome, asksForFaults({ faults: faultNames ?? system.faults }))
   const { verdict, ...rest } = result
   if (options.output === 'json') writeJson({ ...verdict, ...rest, seed, trace: options.trace })
   printLine(['', ...verdictLines(result), ...nextStepLines(file, options, result)].join('\n'))

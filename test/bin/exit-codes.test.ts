@@ -53,6 +53,8 @@ t.test('random faults do not pass without a fault', { timeout }, async t => {
   const noFault = { status: 2, stdout: /no fault was injected/ }
   t.match(kabuki('sim', file, '--seed', '1', '--for', '100ms'), noFault)
   t.equal(kabuki('sim', file, '--seed', '1', '--for', '100ms', '--faults', 'none').status, 0)
+  const missedStep = kabuki('sim', file, '--strikes', 'none', '--steps', 'kill:a/store@saved.9999:1ms')
+  t.match(missedStep, { status: 2, stdout: /its\s+event\s+never\s+happened/ })
   t.match(kabuki('run', file, '--seed', '1', '--for', '100ms'), { status: 2 })
   t.match(kabuki('sim', '--workload', 'kv', '--for', '100ms', '--faults', 'kill'), noFault)
   t.match(kabuki('chaos', 'run', '--seed', '1', '--for', '1ms'), noFault)

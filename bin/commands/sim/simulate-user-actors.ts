@@ -12,7 +12,7 @@ import { formatDuration } from '../../../lib/runtime/std/index.js'
 import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
 import { exitCodeOf, type Judgement, type TestCase } from '../../../lib/tools/findings/index.js'
 import {
-  asksForRandomFaults,
+  asksForFaults,
   InThreadSeedRunner,
   noFaultMessage,
   type SeedBatch,
@@ -113,9 +113,8 @@ export async function simSystem(
           })
         : { found: await runWithTrace(options.trace, module, batch), search: undefined }
     const [{ results = [] } = {}] = found.lots
-    const needsFault = asksForRandomFaults({ faults: system.faults, ...batch.options })
-    const hasFault = search !== undefined || results.some(result => countFaults(result) > 0)
-    const undecided = found.undecided ?? (needsFault && !hasFault ? noFaultMessage : undefined)
+    const undecided =
+      found.undecided ?? (search === undefined ? describeMissingFaults(system, batch, results) : undefined)
     const searchResult = { ...found, undecided }
     for (const result of results) moveExecutedHandlers(result, session.executedHandlers)
     const failureReports = await failures.finish(results)
@@ -141,6 +140,18 @@ export async function simSystem(
   } finally {
     await pool.close()
   }
+}
+
+/** After a change to the code, a replay could pass only because its steps no longer inject their faults. */
+function describeMissingFaults(
+  system: LoadedSystem,
+  { options }: SeedBatch<string>,
+  results: readonly SystemSeedResult[]
+): string | undefined {
+  if (results.every(({ stepsMissed = 0 }) => stepsMissed > 0))
+    return 'a step of --steps injected no fault, because its event never happened'
+  const hasFault = results.some(result => countFaults(result) > 0)
+  return asksForFaults({ faults: system.faults, ...options }) && !hasFault ? noFaultMessage : undefined
 }
 
 /** Handler coverage is reported for the whole search, so it is removed from each seed's result. */

@@ -78,7 +78,7 @@ export function formatSystemSummary(
     lines.push(
       '',
       ...timelineLines(singleResult.strikes, logsOf(singleResult, logsShownMax.alone), singleResult.story),
-      ...missedLines(singleResult),
+      ...(batch.options.steps === undefined ? [] : replayAdviceLines),
       ...commandLines(commands).slice(1)
     )
   }
@@ -132,21 +132,10 @@ function guidedLines(report: SystemFailureReport): string[] {
   ]
 }
 
-/** After a change to the code, a replay may pass only because it no longer tests the same thing. */
-function missedLines({ stepsMissed }: SystemSeedResult): string[] {
-  if (stepsMissed === undefined) return []
-  const missed =
-    stepsMissed === 0
-      ? []
-      : [
-          `${formatCount(stepsMissed, 'step')} of --steps injected no fault, because ${stepsMissed === 1 ? 'its event' : 'their events'} never happened.`
-        ]
-  return [
-    ...missed,
-    'If you changed the code, --steps may no longer hit the same moments.',
-    'To check a fix, search again without --seed, --strikes and --steps.'
-  ]
-}
+const replayAdviceLines = [
+  'If you changed the code, --steps may no longer hit the same moments.',
+  'To check a fix, search again without --seed, --strikes and --steps.'
+]
 
 function logsOf({ logs = [], failure }: SystemSeedResult, linesMax: number): LogLine[] {
   const before = logs.filter(({ atUs }) => failure === undefined || atUs <= failure.atUs)

@@ -3,7 +3,7 @@
 export { writeFailureFiles } from './failure-files.js'
 export { InThreadSeedRunner } from './in-thread-runner.js'
 export {
-  asksForRandomFaults,
+  asksForFaults,
   type BatchResult,
   formatRareEvent,
   hasSearchPassed,

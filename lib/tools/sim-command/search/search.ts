@@ -70,7 +70,7 @@ export async function searchWorkloads(
   const hasFault = searchResult.lots.some(({ results }) =>
     results.some(({ inflicted }) => Object.values(inflicted).some(count => count > 0))
   )
-  const needsFault = searchResult.lots.some(({ lot }) => asksForRandomFaults(lot.options))
+  const needsFault = searchResult.lots.some(({ lot }) => asksForFaults(lot.options))
   return {
     ...searchResult,
     undecided: searchResult.undecided ?? (needsFault && !hasFault ? noFaultMessage : undefined),
@@ -95,9 +95,8 @@ export const nothingCheckedMessage = 'nothing was checked, because no write succ
 export const noFaultMessage = 'no fault was injected. Try a longer --for or another --seed, or pass --faults none'
 export const stoppedMessage = 'the search stopped early. To get a verdict sooner, pass fewer --seeds'
 
-/** A run that repeats chosen faults, or asks for none, may pass without a fault. */
-export const asksForRandomFaults = ({ faults, strikes, steps }: RunOptions): boolean =>
-  faults?.length !== 0 && strikes === undefined && steps === undefined
+/** Only a run with `--faults none` or `--strikes none` may pass without a fault. */
+export const asksForFaults = ({ faults, strikes }: RunOptions): boolean => faults?.length !== 0 && strikes?.length !== 0
 
 /**
  * Runs the seeds of all batches. Once `isStopped` returns true, it starts no more seeds and returns the results so far.
