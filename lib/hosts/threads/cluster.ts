@@ -21,6 +21,7 @@ import {
   portDefault,
   resolveClusterConfig
 } from './assemble-cluster.js'
+import { ClockSaver } from './clock-saver.js'
 import { type ClusterOptions, describeExternalEtcd, etcdPortsOf } from './cluster-options.js'
 import type { ClusterRuntime } from './cluster-runtime.js'
 import type { BackgroundAdvance } from './control/background-advance.js'
@@ -86,6 +87,7 @@ export class Cluster implements ControlledCluster {
   readonly #signingKeyPem: string
   readonly #stopping: AbortController
   readonly #sleepDetector: SleepDetector
+  readonly #clockSaver: ClockSaver
   readonly #startupOrder: NodeStartThrottle
   readonly #buildTopology: (nodes: NodeChanges) => ClusterTopology
   #changeQueue: Promise<unknown> = Promise.resolve()
@@ -121,6 +123,12 @@ export class Cluster implements ControlledCluster {
     this.#signingKeyPem = assembly.signingKeyPem
     this.#stopping = stopping
     this.#sleepDetector = new SleepDetector(assembly.runtime)
+    this.#clockSaver = new ClockSaver({
+      now: () => ({ clockOffsetMs: this.clockOffsetMs, clusterMs: this.runtime.clock.nowMs() }),
+      plan: () => this.runtime.clockPlan,
+      write: clock => writeFacts(dataDir, { ...this.#stored.facts, ...clock })
+    })
+    assembly.runtime.beforeClockChange(plan => this.#clockSaver.cover(plan))
     this.#startupOrder = new NodeStartThrottle(assembly.runtime, assembly.topology)
     assembly.runtime.facts.listenToEnds((address, reason) => this.crashes.handleExit(address, reason))
     stopping.signal.addEventListener('abort', () => void this.stop())
@@ -348,8 +356,7 @@ export class Cluster implements ControlledCluster {
    */
   saveMetadata(updates: Partial<ClusterFacts> = {}): void {
     const facts = { ...this.#stored.facts, ...updates }
-    const clusterMs = this.runtime.clock.nowMs()
-    writeFacts(this.dataDir, { ...facts, clockOffsetMs: this.clockOffsetMs, clusterMs })
+    this.#clockSaver.save(clock => writeFacts(this.dataDir, { ...facts, ...clock }))
     this.#stored = { ...this.#stored, facts }
   }
 
@@ -376,10 +383,10 @@ export class Cluster implements ControlledCluster {
     this.#startupOrder.close()
     this.#sleepDetector.stop()
     this.followers?.close()
-    this.#trySaveMetadata()
     if (isSharedCluster(this.config)) await releaseLeases(this)
     await this.runtime.stopActor(clusterSupervisor, 'the cluster stops')
     await this.runtime.stop()
+    this.#clockSaver.stop()
     await this.membership?.leave()
     await this.#resources.release()
     this.#resolveEnded()

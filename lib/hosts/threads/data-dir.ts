@@ -29,7 +29,7 @@ export interface ClusterFacts {
   readonly id: string
   /** If this is absent, the version is 1.34. */
   readonly kubernetesVersion?: string
-  /** The cluster's time minus the machine's time, when the metadata was last saved. */
+  /** The cluster's time minus the machine's time. While the clock gains time, both fields are saved ahead of it. */
   readonly clockOffsetMs: number
   /** The last saved cluster time. It keeps the cluster's clock from running backwards if the machine's clock does. */
   readonly clusterMs: number

@@ -24,7 +24,7 @@ import type {
 } from '../actor/index.js'
 import { ask, clockSettingsOf, isPort, ownerOf } from '../actor/index.js'
 import type { AdvanceOptions, AdvanceOutcome } from './clocks/advance.js'
-import { ClockController } from './clocks/clock-controller.js'
+import { ClockController, type ClockPlan } from './clocks/clock-controller.js'
 import { ClusterClock, clockBytes, machineMs } from './clocks/cluster-clock.js'
 import type { Scheduler } from './clocks/host-timers.js'
 import {
@@ -318,6 +318,15 @@ export class Runtime implements ThreadDirectory {
 
   async publish(name: string, value: unknown): Promise<void> {
     await this.#callAllThreads(handle => handle.remote.setPublished(name, value))
+  }
+
+  get clockPlan(): ClockPlan {
+    return this.#clockController.plan
+  }
+
+  /** Calls `prepare` before the clock advances or changes its speed. If it throws, the clock does not change. */
+  beforeClockChange(prepare: (plan: ClockPlan) => void): void {
+    this.#clockController.beforeChange = prepare
   }
 
   /** Sets the speed of cluster time. */

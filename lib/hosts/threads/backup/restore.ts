@@ -14,6 +14,7 @@ import {
 } from '../../../store/member/index.js'
 import { holdDataDir, writeFacts } from '../data-dir.js'
 import { initialMembersOf } from '../read-cluster-metadata.js'
+import { latestWriteMsOf } from './latest-time.js'
 import { backupChunkBytes, readFileChunks, summarizeSnapshot } from './snapshot-file.js'
 
 type Mvcc = SnapshotContent['mvcc']
@@ -39,8 +40,9 @@ export async function restoreBackup(file: string, dataDir: string, stores: numbe
   const addresses = addressesOf(content.mvcc)
   if (addresses !== undefined)
     fs.writeFileSync(path.join(dataDir, 'addresses.json'), `${JSON.stringify(addresses)}\n`, { mode: 0o600 })
+  const clusterMs = latestWriteMsOf(content.mvcc)
   // Write the metadata last, because the directory does not count as a cluster without it.
-  writeFacts(dataDir, { id: clusterId, clockOffsetMs: 0, clusterMs: 0, stores, kubernetesVersion })
+  writeFacts(dataDir, { id: clusterId, clockOffsetMs: 0, clusterMs, stores, kubernetesVersion })
   await release()
   return { dataDir: path.resolve(dataDir), clusterId, stores, revision, keys, from, kubernetesVersion }
 }

@@ -126,7 +126,6 @@ export async function reset(
   if (clock && skippedMs > clockSlackMs) {
     await cluster.runtime.setClockBack(skippedMs)
     await cluster.followers?.synchronize()
-    cluster.saveMetadata()
   }
   await compact(cluster, baseline)
   await restoreBaseline(cluster, baseline)
@@ -134,6 +133,7 @@ export async function reset(
     await waitUntilIdle(cluster)
     if (!(await restoreBaseline(cluster, baseline))) break
   }
+  if (clock) cluster.saveMetadata() // The earlier time is saved only when the later objects are gone.
   await cluster.history.clear()
   return baseline.since
 }

@@ -80,7 +80,6 @@ export interface SettlingCluster extends ClusterInfo {
   readonly history: RequestHistory
   followers: ClockFollowers | undefined
   beforeClockMoves(): Promise<void>
-  saveMetadata(): void
 }
 
 const settlers = new WeakMap<SettlingCluster, Settler>()
@@ -266,7 +265,6 @@ class Settler {
       await (followers?.hasFollowers
         ? followers.skip({ ms: inMs, stepMsMax: 1_000, forMs: overtimeMs })
         : runtime.advanceClock(Math.max(0, inMs), { keepsTimeouts: true }))
-      this.#cluster.saveMetadata()
     }
     await this.#waitForPauseInTurns()
     this.#recordActivity('pods are starting or stopping')

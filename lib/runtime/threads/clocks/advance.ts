@@ -71,6 +71,7 @@ export class Advance {
   readonly #patience: Patience
   #portTurns: number | undefined
   #parts: readonly ActorPlacement[]
+  #movedMs = 0
 
   constructor(host: AdvanceHost, options: AdvanceOptions) {
     this.#host = host
@@ -78,6 +79,11 @@ export class Advance {
     this.#parts = host.registry.parts
     this.#patience = new Patience(options.keepsTimeouts, options.progress?.slowIoMs)
     this.#sizer = new StepSizer(options.stepMs, options.progress?.calmMs ?? 0, options.progress?.disturbedMs)
+  }
+
+  /** How far the cluster clock has moved so far. */
+  get movedMs(): number {
+    return this.#movedMs
   }
 
   /** Resolves when the consequences of the last step have finished. */
@@ -156,6 +162,7 @@ export class Advance {
     const { clock } = this.#host
     clock.set(clock.nowMs() + clusterMs, clock.scale)
     clock.skip(monotonicMs)
+    this.#movedMs += clusterMs
   }
 
   #mayBeDue({ stepStatus: { idle } }: ThreadHandle): boolean {

@@ -5,12 +5,22 @@ import type { ThreadRegistry } from '../main/thread-registry.js'
 import { Advance, type AdvanceOptions, type AdvanceOutcome, fireDueTimers } from './advance.js'
 import type { ClusterClock } from './cluster-clock.js'
 
+/** What will take the cluster clock ahead of real time. */
+export interface ClockPlan {
+  /** What is left of the advance that is in progress. */
+  readonly advanceMs: number
+  readonly scale: number
+}
+
 export class ClockController {
+  /** Is called before the clock advances or changes its speed. If it throws, the clock does not change. */
+  beforeChange: (plan: ClockPlan) => void = () => undefined
   readonly #clock: ClusterClock
   readonly #registry: ThreadRegistry
   readonly #onChange: () => void
   #pendingChanges: Promise<unknown> = Promise.resolve()
   #holds = 0
+  #running: { readonly advance: Advance; readonly byMs: number } | undefined
 
   /** `onChange` is called as soon as the clock's time or speed has changed. */
   constructor(clock: ClusterClock, registry: ThreadRegistry, onChange: () => void) {
@@ -19,8 +29,16 @@ export class ClockController {
     this.#onChange = onChange
   }
 
+  get plan(): ClockPlan {
+    const advanceMs = this.#running === undefined ? 0 : this.#running.byMs - this.#running.advance.movedMs
+    return { advanceMs, scale: this.#clock.scale }
+  }
+
   setScale(scale: number): Promise<void> {
-    return this.#applyChange(() => this.#clock.set(this.#clock.nowMs(), scale))
+    return this.#applyChange(() => {
+      this.beforeChange({ advanceMs: 0, scale })
+      this.#clock.set(this.#clock.nowMs(), scale)
+    })
   }
 
   async advance(byMs: number, options: Partial<AdvanceOptions>): Promise<AdvanceOutcome> {
@@ -33,7 +51,17 @@ export class ClockController {
       onMoved: this.#onChange
     }
     if (byMs === 0) return { stalls: [], progress }
-    return this.#enqueue(() => new Advance(host, { stepMs, keepsTimeouts, progress }).run(byMs))
+    return this.#enqueue(() => this.#run(new Advance(host, { stepMs, keepsTimeouts, progress }), byMs))
+  }
+
+  async #run(advance: Advance, byMs: number): Promise<AdvanceOutcome> {
+    this.beforeChange({ advanceMs: byMs, scale: this.#clock.scale })
+    this.#running = { advance, byMs }
+    try {
+      return await advance.run(byMs)
+    } finally {
+      this.#running = undefined
+    }
   }
 
   /** Makes an advance wait until `work` has finished. */
