@@ -81,6 +81,7 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
       ctx.show({
         leader: leading,
         holder: leading ? ctx.self : leader,
+        ...(leading && { leaseRevision: elector.acquiredRevision }),
         ...(awaitedHolder !== '' && { waitsFor: awaitedHolder })
       })
     }

@@ -65,7 +65,7 @@ function roleTargets(components: readonly ComponentInfo[]): string[] {
   const { role, address, leads } = components[0] as ComponentInfo
   if (components.length === 1) return [`${role} (${machineOf(address)})`]
   if (leads === undefined) return [`'*/${role}' (${components.length})`]
-  const leader = components.find(component => component.leads === true)
+  const leader = components.find(component => component.isElected ?? component.leads)
   return [`${role}:leader (${leader === undefined ? 'none' : machineOf(leader.address)})`, `${role}:follower`]
 }
 

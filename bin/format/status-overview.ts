@@ -21,6 +21,7 @@ import {
 } from '../../lib/runtime/std/index.js'
 import { wrapHints } from '../npx-prefix.js'
 import { renderExternalNodes } from './external-nodes.js'
+import { leadersByComponent } from './leaders.js'
 
 const labelWidth = 13
 const machinesMax = 12 // With more machines, similar ones share a line.
@@ -32,7 +33,7 @@ const mib = 1 << 20
 const remappedPortsMax = 6 // `--all` shows more.
 
 export function renderOverview(status: ClusterStatusReport, width = 80, dataDir = dataDirDefault): string {
-  const { id, pid, memory, api, etcd, keptIn, kubeconfig, clusterTime, timeScale, leaders } = status
+  const { id, pid, memory, api, etcd, keptIn, kubeconfig, clusterTime, timeScale } = status
   const problems = problemLines(status.problems, width - labelWidth, dataDir)
   const hint = versionHint(status.actors)
   const lines: [label: string, words: readonly string[]][] = [
@@ -55,7 +56,12 @@ export function renderOverview(status: ClusterStatusReport, width = 80, dataDir 
     ['cluster time', [timeScale === 1 ? clusterTime : `${clusterTime}, at ${timeScale} times real time`]],
     ['dns', status.actors.filter(({ actor }) => actor === 'dns').flatMap(formatDnsState)],
     ['moved ports', remappedPorts(status)],
-    ['leaders', Object.entries(leaders).map(([component, address]) => `${component} ${machineOf(address)}`)]
+    [
+      'leaders',
+      [...leadersByComponent(status)].map(
+        ([component, addresses]) => `${component} ${addresses.map(machineOf).join(' and ')}`
+      )
+    ]
   ]
   return [
     ...lines

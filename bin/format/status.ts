@@ -4,6 +4,7 @@ import { warningLines } from '../../lib/faults/index.js'
 import type { ActorLine, ClusterStatusReport } from '../../lib/kubernetes/health/index.js'
 import { formatDuration, formatUnlessUnknown, toPrintableLine } from '../../lib/runtime/std/index.js'
 import { renderExternalNodes } from './external-nodes.js'
+import { leadersByComponent } from './leaders.js'
 import { formatMembers } from './status-overview.js'
 import { formatTable } from './table.js'
 
@@ -11,7 +12,7 @@ const dedicatedColumns = new Set(['address', 'actor', 'thread', 'state', 'restar
 const mib = 1 << 20
 
 export function renderStatus(status: ClusterStatusReport): string {
-  const { machines, threads, actors, leaders, cuts } = status
+  const { machines, threads, actors, cuts } = status
   const sections = [
     [
       `cluster      ${status.id}   pid ${status.pid}   up ${formatDuration(status.clusterUptimeMs ?? status.uptimeMs)}   ${Math.round(status.memory.rssBytes / mib)} MiB`,
@@ -22,8 +23,8 @@ export function renderStatus(status: ClusterStatusReport): string {
       ...(status.members === undefined ? [] : [`members      ${formatMembers(status).join(', ')}`]),
       `kubeconfig   ${status.kubeconfig}`,
       `cluster time ${status.clusterTime}${status.timeScale === 1 ? '' : `   at ${status.timeScale} times real time`}`,
-      `leaders      ${Object.entries(leaders)
-        .map(([component, address]) => `${component} ${address}`)
+      `leaders      ${[...leadersByComponent(status)]
+        .map(([component, addresses]) => `${component} ${addresses.join(' and ')}`)
         .join(', ')}`,
       ...(status.faults ?? []).map(({ id, text }) => `fault        ${toPrintableLine(`${id}: ${text}`)}`),
       ...warningLines(status.faults ?? []).map(line => `             ${toPrintableLine(line)}`)

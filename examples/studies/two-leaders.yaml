@@ -15,9 +15,11 @@ steps:
   - { wait: 2s, jitter: 2s } # The leader renews its Lease every 2 s.
   - fault: { action: pause, targets: [controller-manager:leader], id: pause }
   - name: the other replica takes over
-    wait: { parts: controller-manager, where: { leads: true, state: running }, count: 1 }
+    wait: { parts: controller-manager, where: { leads: true }, count: 1 }
   - wait: 2s
   - fault: { action: heal, targets: [pause] }
+  - count: { parts: controller-manager, where: { leads: true } }
+    measure: leaders
   - patch: deployment/twice
     with: { spec: { replicas: 20 } }
   - wait: 100ms

@@ -18,6 +18,7 @@ const component = (address: string, overrides: Partial<ComponentInfo> = {}): Com
   role: address.split('/')[1],
   thread: address,
   state: 'running',
+  ...(overrides.leads !== undefined && { isElected: overrides.leads }),
   ...overrides
 })
 

@@ -138,7 +138,11 @@ t.test('each form of `heal` and `resume` ends exactly the faults that it matches
     host.inject({ action: 'kill', targets: ['store:leader'], stayDown: true })
     host.currentTopology = {
       ...topology,
-      parts: topology.parts.map(part => ({ ...part, leads: part.address === 'control-2/store' }))
+      parts: topology.parts.map(part => ({
+        ...part,
+        leads: part.address === 'control-2/store',
+        isElected: part.address === 'control-2/store'
+      }))
     }
     host.inject(healCommand)
     t.strictSame(host.ids, remaining, JSON.stringify(healCommand))

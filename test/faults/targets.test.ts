@@ -148,7 +148,7 @@ t.test('the error for an invalid target explains it and suggests the closest mat
   t.throws(() => hitOf('link', ['worker-1', 'nobody']), { path: ['targets', 1] })
   const electing = {
     ...topology,
-    parts: topology.parts.map(part => (part.leads === true ? { ...part, leads: false } : part))
+    parts: topology.parts.map(part => (part.leads === true ? { ...part, leads: false, isElected: false } : part))
   }
   t.throws(() => hitOf('part', ['leader'], {}, electing), /no store leader now/)
 })

@@ -391,7 +391,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...base,
       'lib/runtime/sim',
       ...of('io', 'sockets simulated'),
-      ...of('kubernetes', 'client network'),
+      ...of('kubernetes', 'client health network'),
       'lib/faults'
     ],
     types: ['lib/runtime/trace', ...of('kubernetes', 'apiserver kubelet')]
@@ -619,7 +619,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [
       'lib/runtime/std',
       'lib/faults',
-      ...of('kubernetes', 'object yaml'),
+      ...of('kubernetes', 'health object yaml'),
       ...of('observability/history', 'why story'),
       ...of('tools/dashboard', 'actions manifests playground')
     ],

@@ -121,7 +121,9 @@ export class SimulatedComponentFaults {
       return `${name} has no power of its own: cut the power of ${machineOf(name)}`
     const isUp = parts.some(({ state }) => state === 'running' || state === 'paused')
     if (!needsRunningTarget(action) || isUp || this.managerToStart(name) !== undefined) return undefined
-    return parts.every(({ state, leads }) => state === 'not started' && leads === false)
+    return parts.every(
+      ({ state, leads, isElected }) => state === 'not started' && leads === false && isElected === false
+    )
       ? `${name} is not running, because its manager is not the leader`
       : `${name} is already down`
   }

@@ -1,9 +1,10 @@
 // Lists the machines and components of a simulated cluster, from its configuration and its current state.
 
+import { type Leadership, leaderFlagsOf, leadershipOf } from '../../kubernetes/health/index.js'
 import { type ActorFacts, type ActorMetrics, machineOf } from '../../runtime/actor/index.js'
 import type { World } from '../../runtime/sim/index.js'
 import type { ComponentInfo, MachineInfo } from '../index.js'
-import type { PlannedChild, PlannedMachine, SimulatedClusterSpec } from './cluster-spec.js'
+import type { PlannedMachine, SimulatedClusterSpec } from './cluster-spec.js'
 
 const managerRole = 'controller-manager'
 const electedRoles = ['store', 'scheduler', managerRole]
@@ -28,25 +29,23 @@ export function componentsOf(world: World, { machines, controllersOf }: Simulate
     return world.threadOf(address)?.isPaused === true || actors.get(address)?.paused === true ? 'paused' : 'running'
   }
   const children = machines.flatMap(machine => machine.children)
-  // A component that is paused or partitioned may still claim to be the leader. Prefer the highest term, and then a
-  // running component.
-  const rankOf = ({ address }: PlannedChild): number =>
-    Number(factsOf(address).term ?? 0) * 2 + (stateOf(address) === 'running' ? 1 : 0)
-  const claimedLeaders = children.filter(
-    ({ address }) => factsOf(address).role === 'leader' || factsOf(address).leader === true
-  )
-  claimedLeaders.sort((a, b) => rankOf(b) - rankOf(a))
+  const leadershipOfRole = (role: string): Leadership => {
+    const addresses = children.filter(({ actor }) => actor === role).map(({ address }) => address)
+    return leadershipOf(addresses.map(address => ({ address, state: stateOf(address), facts: factsOf(address) })))
+  }
+  const leaderships = new Map(electedRoles.map(role => [role, leadershipOfRole(role)]))
   return children.flatMap(child => {
     const { address, actor: role, thread } = child
     const { role: standing, down = '' } = factsOf(address)
-    const leads = claimedLeaders.find(({ actor }) => actor === role) === child
+    const leadership = leaderships.get(role)
+    const leaderFlags = leadership && leaderFlagsOf(leadership, address)
     const state = stateOf(address)
     const component = {
       address,
       role,
       thread,
       state,
-      ...(electedRoles.includes(role) && { leads }),
+      ...leaderFlags,
       ...(typeof standing === 'string' && { standing })
     }
     if (role !== managerRole) return [component]
@@ -62,7 +61,7 @@ export function componentsOf(world: World, { machines, controllersOf }: Simulate
         role: name,
         thread,
         state: hasStarted ? stateOf(controllerAddress) : 'not started',
-        leads,
+        ...leaderFlags,
         manager: address
       }
     })

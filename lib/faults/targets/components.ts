@@ -56,7 +56,8 @@ export function resolveComponents(
 export function checkManagerLeads(name: string, { parts }: FaultTopology): void {
   const controller = parts.find(({ address, state }) => address === name && state === 'not started')
   const manager = parts.find(({ address }) => address === controller?.manager)
-  if (manager?.state !== 'running' || parts.some(({ role, leads }) => role === manager.role && leads === true)) return
+  if (manager?.state !== 'running' || parts.some(({ role, isElected }) => role === manager.role && isElected === true))
+    return
   throw new NoLeaderError(manager.role, `${name} is not running, because its manager is not the leader`)
 }
 
@@ -160,11 +161,12 @@ function resolveRole(
     throw new FaultError(`${role} has no leader election: name one, such as ${address}`)
   if (qualifier === 'follower') {
     const followers = all.filter(
-      component => component.leads === false && isUp(component) && component.standing !== 'learner'
+      component =>
+        component.leads === false && component.isElected !== true && isUp(component) && component.standing !== 'learner'
     )
     if (followers.length === 0)
       throw new FaultError(`there is no ${role} follower: ${all.length === 1 ? 'there is only one' : listHint}`)
-    if (!all.some(component => component.leads === true))
+    if (!all.some(component => component.isElected === true))
       throw new NoLeaderError(role, `there is no ${role} leader now, and so no follower: name one, such as ${address}`)
     return search.matchesAllInRole ? followers : followers.slice(0, 1)
   }
@@ -176,7 +178,7 @@ function resolveRole(
     throw new FaultError(
       `${role} is on ${all.length} machines: name ${address}, or '*/${role}' for all, or add --pick 1`
     )
-  const leader = all.find(component => component.leads === true)
+  const leader = all.find(component => component.isElected === true)
   if (leader === undefined)
     throw new NoLeaderError(role, `there is no ${role} leader now: name one, such as ${address}`)
   return [leader]

@@ -74,10 +74,12 @@ export interface ComponentInfo {
   readonly thread: string
   readonly state: 'running' | 'paused' | 'down' | 'not started'
   /**
-   * Whether the component is the leader. Present only for roles with leader election. A controller inherits this from
-   * its manager.
+   * Whether the component acts as the leader now, which several can. Present only for roles with leader election. A
+   * controller inherits this and `isElected` from its manager.
    */
   readonly leads?: boolean
+  /** Whether it won the latest election, and so is the target `ROLE:leader`. It may be paused. */
+  readonly isElected?: boolean
   /** The address of a controller's manager. */
   readonly manager?: string
   /** The address of the actor that started a container. */

@@ -108,6 +108,7 @@ export class LeaderElector {
   #excusedMs = 0
   #observedLeader = ''
   #isFailover = false
+  #acquiredRevision = 0
 
   constructor(ctx: ElectorContext, client: ApiClient, options: LeaderElectorOptions) {
     const resolved = { ...electionDefaults, ...options } as LeaderElectorOptions & typeof electionDefaults
@@ -127,6 +128,11 @@ export class LeaderElector {
   /** Whether this candidate believes that it leads. */
   get leading(): boolean {
     return this.#leading
+  }
+
+  /** The revision at which this candidate last acquired the Lease. Of two leaders, the later one has the higher. */
+  get acquiredRevision(): number {
+    return this.#acquiredRevision
   }
 
   get leader(): string {
@@ -205,6 +211,7 @@ export class LeaderElector {
     const { retryPeriodMs, candidate, onStartedLeading, onStoppedLeading } = this.#options
     yield* this.#acquire()
     this.#leading = true
+    this.#acquiredRevision = Number(this.#observedLease?.lease.metadata.resourceVersion ?? 0)
     this.#outwaitFlow?.cancel()
     this.#recordElection()
     onStartedLeading(this.#isFailover)

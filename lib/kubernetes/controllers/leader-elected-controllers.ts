@@ -177,7 +177,10 @@ export class LeaderElectedControllers {
     const down = this.#supervisor.downAddresses().join(' ')
     this.#ctx.show({
       leader: this.#elector.leading,
-      ...(this.#elector.leading && { controllers: this.#supervisor.runningCount }),
+      ...(this.#elector.leading && {
+        controllers: this.#supervisor.runningCount,
+        leaseRevision: this.#elector.acquiredRevision
+      }),
       ...(this.#elector.awaitedHolder !== '' && { waitsFor: this.#elector.awaitedHolder }),
       ...(down !== '' && { down }),
       ...(this.#remoteLeader && { holder: this.#remoteLeader })

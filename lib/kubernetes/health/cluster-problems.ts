@@ -10,7 +10,8 @@ import {
   componentProblems,
   expectedComponents,
   missingLeaderProblems,
-  quorumLoss
+  quorumLoss,
+  rivalLeaderProblems
 } from './component-problems.js'
 import { deletedPodProblem, deletionTestOf, type RunningPod, runningPodsOf } from './deleted-pods.js'
 import { describeLinks, linkPhrases } from './link-fault-descriptions.js'
@@ -52,7 +53,10 @@ export function problemsOf(observation: ClusterObservation): Problem[] {
     ...storeProblems(components, cuts),
     ...requestProblems(components),
     ...componentProblems(components),
-    ...['controller-manager', 'scheduler'].flatMap(component => missingLeaderProblems(components, component)),
+    ...['controller-manager', 'scheduler'].flatMap(component => [
+      ...missingLeaderProblems(components, component),
+      ...rivalLeaderProblems(components, component)
+    ]),
     ...links.map((text): Problem => ({ kind: 'network', subject: 'network', level: 'bad', text })),
     ...runningPodsOf(components).filter(isPodDeleted).map(deletedPodProblem),
     ...(typeof objects === 'string' ? [unreadableObjectsProblem(objects)] : objectProblems(objects))

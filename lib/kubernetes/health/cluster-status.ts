@@ -28,8 +28,13 @@ export interface ClusterStatus {
   readonly machines: readonly MachineStatus[]
   readonly threads: readonly ThreadLine[]
   readonly actors: readonly ActorLine[]
-  /** Maps each component that elects a leader to the address of its leader. */
+  /** Maps each component that elects a leader to the address of the replica that was elected last. */
   readonly leaders: Readonly<Record<string, string>>
+  /**
+   * Maps each such component to all of this process's replicas that act as its leader now. This is absent if an earlier
+   * release started the cluster.
+   */
+  readonly actingLeaders?: Readonly<Record<string, readonly string[]>>
   readonly faults?: readonly FaultLine[] // The active faults. Absent if an earlier release started the cluster.
   readonly cuts: readonly string[] // The cut links, as `from>to`.
   /**

@@ -4,6 +4,7 @@ import { type ActorFacts, machineOf } from '../../runtime/actor/index.js'
 import { addToMultimap } from '../../runtime/std/index.js'
 import { isHeldByOtherMember } from '../names/index.js'
 import type { ActorLine, Problem } from './cluster-status.js'
+import { leadershipOf } from './leadership.js'
 
 export interface ComponentState {
   readonly address: string
@@ -106,6 +107,14 @@ export function missingLeaderProblems(components: readonly ComponentState[], act
   const detail =
     holder === undefined ? {} : { detail: `${holder} still holds the Lease; a new leader follows when it expires` }
   return [{ kind: 'leader', subject: actorName, level: 'waiting', text: `${actorName} has no leader`, ...detail }]
+}
+
+export function rivalLeaderProblems(components: readonly ComponentState[], actorName: string): Problem[] {
+  const { elected, acting } = leadershipOf(components.filter(({ actor }) => actor === actorName))
+  if (acting.length < 2) return []
+  const text = `${actorName} has ${acting.length} leaders: ${acting.map(machineOf).join(' and ')}`
+  const detail = `${elected} took the Lease last; an earlier leader works until its renew deadline has passed`
+  return [{ kind: 'leader', subject: actorName, level: 'waiting', text, detail }]
 }
 
 /**

@@ -14,6 +14,7 @@ export type {
 export { type ComponentState, missingLeaderProblems } from './component-problems.js'
 export { type RunningPod, runningPodsOf } from './deleted-pods.js'
 export { externalNodesOf } from './external-nodes.js'
+export { claimsLeadership, type Leadership, leaderFlagsOf, leadershipOf } from './leadership.js'
 export { describeLinks, linkPhrases } from './link-fault-descriptions.js'
 export { containerHealth, type Health, type HealthLevel, healthOf } from './object-health.js'
 export {

@@ -3,6 +3,7 @@
 
 export type { ThreadListener } from './actor-event-listener.js'
 export type { AdvanceOutcome, AdvanceProgress, Stall } from './clocks/advance.js'
+export type { ClockPlan } from './clocks/clock-controller.js'
 export { ClusterClock, machineMs, scaleMax } from './clocks/cluster-clock.js'
 export type { Scheduler } from './clocks/host-timers.js'
 export type { ThreadReport } from './control-protocol.js'
@@ -36,4 +37,3 @@ export { withoutPreloads } from './strip-preload-options.js'
 export type { TraceUpdate } from './trace/archive.js'
 export { TraceMerger } from './trace/trace-merger.js'
 export { type ActorCatalog, runWorker, type WorkerSetup } from './worker.js'
-export type { ClockPlan } from './clocks/clock-controller.js'

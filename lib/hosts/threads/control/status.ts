@@ -1,7 +1,12 @@
 // Reports the state of a running cluster's machines, threads and actors. It works without an API server.
 
 import type { SupervisorProtocol } from '../../../../actors/catalog.js'
-import type { ActorLine, ClusterStatus, MachineStatus } from '../../../kubernetes/health/index.js'
+import {
+  type ActorLine,
+  type ClusterStatus,
+  leadershipOf,
+  type MachineStatus
+} from '../../../kubernetes/health/index.js'
 import { isHeldByOtherMember } from '../../../kubernetes/names/index.js'
 import { clusterSupervisor } from '../../../kubernetes/topology/index.js'
 import { machineOf, type Ref } from '../../../runtime/actor/index.js'
@@ -54,7 +59,7 @@ export async function collectClusterStatus(cluster: StatusSource): Promise<Clust
       refused: thread.counters.refused
     })),
     actors,
-    leaders: leadersOf(actors),
+    ...leadersOf(actors),
     faults: cluster.loadedFaults?.injector.activeFaults ?? [],
     cuts: runtime.faults.cut,
     noise: runtime.faults.noise ?? {},
@@ -151,13 +156,16 @@ async function markRemovedMembers(
   )
 }
 
-/** A paused leader still believes that it leads after another one has taken over. */
-export function leadersOf(actors: readonly ActorLine[]): Record<string, string> {
+export function leadersOf(actors: readonly ActorLine[]): Pick<ClusterStatus, 'leaders' | 'actingLeaders'> {
   const leaders: Record<string, string> = {}
+  const actingLeaders: Record<string, readonly string[]> = {}
   for (const { actor, address, holder } of actors)
     if (isHeldByOtherMember(holder, address)) leaders[actor] = String(holder).split('_')[0] as string
-  const claimants = actors.filter(({ role, leader }) => role === 'leader' || leader === true)
-  for (const { actor, address } of claimants) leaders[actor] = address
-  for (const { actor, address, state } of claimants) if (state === 'running') leaders[actor] = address
-  return leaders
+  for (const component of new Set(actors.map(({ actor }) => actor))) {
+    const lines = actors.filter(({ actor }) => actor === component)
+    const { elected, acting } = leadershipOf(lines.map(line => ({ ...line, facts: line })))
+    if (elected !== undefined) leaders[component] = elected
+    if (acting.length > 0) actingLeaders[component] = acting
+  }
+  return { leaders, actingLeaders }
 }

@@ -15,6 +15,7 @@ import {
 } from '../../../faults/index.js'
 import type { ComponentFaults, Targets } from '../../../faults/threads/index.js'
 import type { ApiRef } from '../../../kubernetes/client/index.js'
+import { type Leadership, leaderFlagsOf, leadershipOf } from '../../../kubernetes/health/index.js'
 import type { Pod } from '../../../kubernetes/kinds/index.js'
 import { dnsActor } from '../../../kubernetes/names/index.js'
 import { clusterSupervisor, rootSupervisor } from '../../../kubernetes/topology/index.js'
@@ -153,7 +154,9 @@ export class TopologyDiscovery {
   #components(): ComponentInfo[] {
     const { facts } = this.#cluster.runtime
     const all = this.#targets.parts()
-    const leaders = new Set(leaderElectedActors.map(actor => this.#leaderOf(all.filter(part => part.actor === actor))))
+    const leaderships = new Map(
+      leaderElectedActors.map(actor => [actor, this.#leadershipOf(all.filter(part => part.actor === actor))])
+    )
     return all.map(component => {
       const { address, actor, parent } = component
       const part = {
@@ -161,12 +164,13 @@ export class TopologyDiscovery {
         role: actor.split(':')[0] as string,
         state: this.#states.stateOf(address)
       }
-      if (actor === 'controller')
-        return { ...part, role: address.slice(address.indexOf('/') + 1), leads: leaders.has(parent) }
+      const leadership = leaderships.get(actor === 'controller' ? managerActor : actor)
+      const leaderFlags = leadership && leaderFlagsOf(leadership, actor === 'controller' ? (parent ?? '') : address)
+      if (actor === 'controller') return { ...part, role: address.slice(address.indexOf('/') + 1), ...leaderFlags }
       const standing = actor === 'store' ? facts.of(address)?.role : undefined
       return {
         ...part,
-        ...(leaderElectedActors.includes(actor) && { leads: leaders.has(address) }),
+        ...leaderFlags,
         ...(typeof standing === 'string' && { standing })
       }
     })
@@ -190,19 +194,11 @@ export class TopologyDiscovery {
     )
   }
 
-  /**
-   * Finds the leader. A paused or partitioned replica may still claim to lead, so this prefers the highest term, and
-   * then a running replica.
-   */
-  #leaderOf(parts: readonly ActorPlacement[]): string | undefined {
+  #leadershipOf(replicas: readonly ActorPlacement[]): Leadership {
     const { facts } = this.#cluster.runtime
-    const claims = parts.flatMap(({ address }) => {
-      const { role, leader, term = 0 } = facts.of(address) ?? {}
-      const state = this.#states.stateOf(address)
-      const isClaimed = (role === 'leader' || leader === true) && state !== 'down'
-      return isClaimed ? [{ address, rank: Number(term) * 2 + (state === 'running' ? 1 : 0) }] : []
-    })
-    return claims.sort((a, b) => b.rank - a.rank)[0]?.address
+    return leadershipOf(
+      replicas.map(({ address }) => ({ address, state: this.#states.stateOf(address), facts: facts.of(address) ?? {} }))
+    )
   }
 
   /** Lists a resource from a watch cache, which needs no quorum. Returns an error message if no API server responds. */

@@ -2,12 +2,12 @@
 // accept a write and recover. A milestone that has not happened is undefined, never estimated.
 
 import type { Problem } from '../../../kubernetes/health/index.js'
+import { claimsLeadership } from '../../../kubernetes/health/index.js'
 import type { ActionRecord, ActorRecord, TraceRecord } from '../../../runtime/trace/index.js'
 import { ClusterHistory, type ClusterTime } from '../cluster/index.js'
 import type { Step } from '../why/index.js'
 import { problemsAt } from './cluster-problems.js'
 import { findFault } from './event-causes.js'
-import { claimsLeadership } from './leaders.js'
 import { targetIncludes } from './narrator.js'
 import type { StoryEvent } from './notable-changes.js'
 import type { Sentence } from './sentence-merging.js'

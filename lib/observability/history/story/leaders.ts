@@ -1,19 +1,10 @@
-// Finds the leader of each component, and stale leaders that were paused or cut off and do not know yet that they were
-// replaced.
+// Finds the leaders of each component at a time, and the replicas that were replaced and can no longer act as one.
 
+import { claimsLeadership, leadershipOf } from '../../../kubernetes/health/index.js'
 import type { ActorRecord } from '../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../cluster/index.js'
 
 export type LeaderStatus = 'leads' | 'believes' | 'no'
-
-/** The lease key of each component that uses leader election. */
-const leaseKeys: Readonly<Record<string, string>> = {
-  'controller-manager': 'leases/kube-system/kube-controller-manager',
-  scheduler: 'leases/kube-system/kube-scheduler'
-}
-
-export const claimsLeadership = ({ state, facts }: ActorRecord): boolean =>
-  state !== 'down' && (facts.role === 'leader' || facts.leader === true)
 
 /** Returns the status of each actor that claims leadership, by address. A stale leader has the status 'believes'. */
 export function leadersAt(
@@ -23,23 +14,11 @@ export function leadersAt(
 ): Map<string, LeaderStatus> {
   const leaders = new Map<string, LeaderStatus>()
   const claimants = actors.filter(claimsLeadership)
-  for (const claimant of claimants)
-    leaders.set(claimant.address, isStaleLeader(claimant, claimants, history, us) ? 'believes' : 'leads')
+  for (const { address, actor } of claimants) {
+    const { elected, acting } = leadershipOf(claimants.filter(other => other.actor === actor))
+    leaders.set(address, address === elected || acting.includes(address) ? 'leads' : 'believes')
+  }
   return leaders
-}
-
-/** Whether another actor of the same kind also claims leadership, and has a later term or holds the lease. */
-function isStaleLeader(
-  { address, actor, facts }: ActorRecord,
-  claimants: readonly ActorRecord[],
-  history: ClusterHistory,
-  us: number
-): boolean {
-  const rivals = claimants.filter(other => other.actor === actor && other.address !== address)
-  if (typeof facts.term === 'number') return rivals.some(other => Number(other.facts.term) > Number(facts.term))
-  const lease = leaseKeys[actor]
-  if (rivals.length === 0 || lease === undefined) return false
-  return rivals.some(other => other.address === history.objectAt(lease, us)?.spec?.holderIdentity?.split('_')[0])
 }
 
 /** Whether an actor is down because its store member or machine was removed, which is not a failure. */

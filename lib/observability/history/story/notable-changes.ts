@@ -1,6 +1,6 @@
 // Extracts notable changes by comparing a record with the previous state. Most records contain none.
 
-import { healthOf } from '../../../kubernetes/health/index.js'
+import { claimsLeadership, healthOf } from '../../../kubernetes/health/index.js'
 import type {
   ActionRecord,
   ActorRecord,
@@ -11,7 +11,7 @@ import type {
   VerdictRecord
 } from '../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../cluster/index.js'
-import { claimsLeadership, isRemovalReason } from './leaders.js'
+import { isRemovalReason } from './leaders.js'
 import { isUserActor, reportsFromFacts, reportsFromLog, type UserActorReport } from './user-actor-sentences.js'
 import { machineOf } from './wording.js'
 

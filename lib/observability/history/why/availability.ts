@@ -41,6 +41,17 @@ export function findObstacle(view: ClusterView, component: string, write: Write 
   return obstacleOfActor(view, `${machineOf(leader.address)}/${component}`, write)
 }
 
+/** Describes the replicas that act as the leader at once, if several do. Raft lets only one store member commit. */
+export function findRivalLeaders({ components }: ClusterView, component: string): Obstacle | undefined {
+  const leaders = components.filter(
+    ({ actor, state, isLeader }) => actor === component && isLeader && state === 'running'
+  )
+  if (component === 'store' || leaders.length < 2) return undefined
+  const names = leaders.map(({ address }) => address).join(' and ')
+  const text = `${names} act as the leader at the same time. One that has lost the Lease works until its renew deadline has passed.`
+  return { text, faults: [] }
+}
+
 function noReplica(view: ClusterView, actor: string, replicas: readonly ComponentState[]): Obstacle {
   const [only, second] = replicas
   if (only === undefined) return { text: `This cluster runs no ${actor}.`, faults: [] }

@@ -1,7 +1,7 @@
 // Answers the question why an object changed, and what it is waiting for. It is a pure function of the history and of
 // the components' present state.
 
-import { type ClusterView, findObstacle } from './availability.js'
+import { type ClusterView, findObstacle, findRivalLeaders } from './availability.js'
 import { CauseFinder } from './causes.js'
 import { Chain, type Step } from './chain.js'
 import {
@@ -79,7 +79,7 @@ export function explainComponent(history: History, name: string, options: Explai
     object: name,
     subject: '',
     changes,
-    waiting: waitingOfComponent(view, name)
+    waiting: [...rivalryOf(view, name), ...waitingOfComponent(view, name)]
   })
   const nodeState = history.lastWriteOf(nodeNamed(name))?.entry.state
   if (explanation.waiting.length > 0 || (nodeState !== undefined && nodeState.Ready !== 'True')) return explanation
@@ -128,7 +128,18 @@ function describeWait(view: ClusterView, { text, object, component, faults, hold
   return { text: text + change, object, ...(component !== undefined && { component }), steps }
 }
 
+/** `name` is a machine, or the address of an actor. */
+function rivalryOf(view: ClusterView, name: string): Waiting[] {
+  const leaders = view.components.filter(
+    ({ address, isLeader }) => isLeader && [address, machineOf(address)].includes(name)
+  )
+  return leaders.flatMap(({ actor, state }) => {
+    const obstacle = state === 'running' ? findRivalLeaders(view, actor) : undefined
+    return obstacle === undefined ? [] : [{ object: name, ...obstacle }]
+  })
+}
+
 function waitingForLeader(view: ClusterView, component: string, object: string): Waiting[] {
-  const obstacle = findObstacle(view, component, undefined)
-  return obstacle === undefined ? [] : [{ object, component, ...obstacle }]
+  const obstacles = [findRivalLeaders(view, component), findObstacle(view, component, undefined)]
+  return obstacles.flatMap(obstacle => (obstacle === undefined ? [] : [{ object, component, ...obstacle }]))
 }

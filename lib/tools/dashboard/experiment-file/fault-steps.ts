@@ -5,6 +5,7 @@
 // leaves the fault out.
 
 import { camelCase, defaultOf, type Fault, faultKindOf, faultOptionsOf, formatOption } from '../../../faults/index.js'
+import { leadershipOf } from '../../../kubernetes/health/index.js'
 import type { ClusterHistory } from '../../../observability/history/cluster/index.js'
 import { leadersAt } from '../../../observability/history/story/index.js'
 import type { Recorded } from '../../../observability/history/why/index.js'
@@ -105,7 +106,7 @@ function roleOf(history: ClusterHistory, address: string, atUs: number): string 
   const replicas = actors.filter(each => each.actor === actor)
   if (!electedRoles.includes(actor) || replicas.length < 2 || state !== 'running') return undefined
   const leaders = leadersAt(history, atUs - 1, replicas)
-  if (leaders.get(address) === 'leads') return `${actor}:leader`
+  if (leadershipOf(replicas).elected === address) return `${actor}:leader`
   return leaders.size === 1 && !leaders.has(address) ? `${actor}:follower` : undefined
 }
 

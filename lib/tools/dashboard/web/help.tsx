@@ -5,7 +5,7 @@ import { shortcutsFor } from './keyboard.js'
 
 const clusterLegend: readonly (readonly [className: string, sign: string, meaning: string])[] = [
   ['part store leads', 'store', 'is the leader'],
-  ['part believes', 'store', 'is a stale leader: it does not know that it was replaced'],
+  ['part believes', 'store', 'is a stale leader: it was replaced, and is paused or can no longer commit'],
   ['part down', 'store', 'is down'],
   ['part paused', 'store ‖', 'is paused'],
   ['pod ready', '', 'ready pod'],

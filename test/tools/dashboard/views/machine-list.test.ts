@@ -157,20 +157,12 @@ t.test('if all links of a machine are slow, the problem is shown on that machine
   )
 })
 
-t.test('when two actors claim leadership, the holder of the lease is the leader', async t => {
-  const lease = object('leases/kube-system/kube-scheduler', 'Lease', { spec: { holderIdentity: 'b/scheduler' } })
-  const history = historyFrom(
-    actor(1, 'a/scheduler', { leader: true }),
-    actor(1, 'b/scheduler', { leader: true }),
-    lease
-  )
-  t.strictSame(
-    [...leadersAt(history, 10)],
-    [
-      ['a/scheduler', 'believes'],
-      ['b/scheduler', 'leads']
-    ]
-  )
+t.test('a scheduler that has lost its Lease leads for as long as it runs', async t => {
+  const old = actor(1, 'a/scheduler', { leader: true, leaseRevision: 1 })
+  const successor = actor(1, 'b/scheduler', { leader: true, leaseRevision: 2 })
+  const statusesWith = state => [...leadersAt(historyFrom({ ...old, state }, successor), 10).values()]
+  t.strictSame(statusesWith('paused'), ['believes', 'leads'])
+  t.strictSame(statusesWith('running'), ['leads', 'leads'])
 })
 
 t.test('each change in which machines can reach each other gets a readable description', async t => {
