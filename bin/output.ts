@@ -1,7 +1,7 @@
 // Prints output and errors. A closed pipe is not an error: after `kabuki up | head -3` the cluster keeps running.
 // Everything passes through `toPrintable`, so that text from one user cannot control another user's terminal.
 
-import { existsSync } from 'node:fs'
+import { existsSync, fstatSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import { toPrintable } from '../lib/runtime/std/index.js'
 import { failOnExit } from './exit-codes.js'
@@ -17,6 +17,15 @@ export const writeJson = (value: unknown): void => writeData(`${JSON.stringify(v
 export const write = (text: string): void => writeData(withNpxPrefix(text))
 export const writeError = (text: string, onWritten?: () => void): void =>
   void process.stderr.write(toPrintable(withNpxPrefix(text)), onWritten)
+
+/** Like `writeData`, but rejects if any of the text is lost. Node's stream ignores a write that fills the disk. */
+export async function writeAllData(text: string): Promise<void> {
+  if (fstatSync(process.stdout.fd).isFile()) return writeFileSync(process.stdout.fd, toPrintable(text))
+  const error = await new Promise<NodeJS.ErrnoException | null | undefined>(resolve =>
+    process.stdout.write(toPrintable(text), resolve)
+  )
+  if (error && !closedOutputCodes.includes(error.code ?? '')) throw error
+}
 
 export const exitWhenWritten = (): void => void process.stdout.write('', () => writeError('', () => process.exit()))
 

@@ -501,7 +501,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/tools/study/node': {
     imports: ['lib/runtime/std', 'lib/tools/study'],
-    packages: ['@observablehq/plot', 'linkedom'],
+    packages: ['@observablehq/plot', 'linkedom', 'papaparse'],
     node: true
   },
   'lib/tools/chaos/scenarios': {

@@ -17,7 +17,7 @@ export const define = (command: Command): void =>
     )
     .option(
       '--seeds <n>',
-      'number of runs of each variant; default: 100, 20 in a comparison, or 5 with --threads',
+      'number of runs of each variant; default: 100, or 20 in a comparison; with --threads, 5 or 12',
       integerParser(1, seedsMax)
     )
     .option('--seed <n>', 'the first seed; default: that of the file, or 1', integerParser(0, 2 ** 32 - 1))

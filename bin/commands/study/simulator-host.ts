@@ -7,11 +7,12 @@ import { tuneForShortSimulations } from '../../../lib/runtime/threads/index.js'
 import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
 import {
   type Experiment,
+  fixedSimulatorValueOf,
   rejectCommands,
   rejectUnsimulatedOptions,
   rejectWorkload
 } from '../../../lib/tools/chaos/experiment/index.js'
-import type { Study, Variant, VariantSource } from '../../../lib/tools/study/index.js'
+import { rejectIgnoredOptions, type Study, type Variant, type VariantSource } from '../../../lib/tools/study/index.js'
 import { validateCluster } from '../chaos/experiment-cluster.js'
 import type { StudyHost } from './study-host.js'
 
@@ -24,16 +25,21 @@ export async function validateForSimulator(experiment: Experiment): Promise<void
 }
 
 export async function createSimulatorHost(
-  { variants }: Study,
+  study: Study,
   runCount: number,
   jobs = availableParallelism()
 ): Promise<StudyHost> {
-  for (const { experiment } of variants) await validateForSimulator(experiment)
+  for (const { experiment } of study.variants) await validateForSimulator(experiment)
+  rejectIgnoredOptions(study, name => {
+    const value = fixedSimulatorValueOf(name)
+    return value && `the simulator always uses \`${value}\`: add --threads`
+  })
   tuneForShortSimulations()
   const pool = new SeedPool({ threads: Math.min(jobs, runCount), worker: seedPoolUrl })
   const module = seedModuleUrlOf('study')
   return {
     jobs: pool.threads,
+    writeErrors: [],
     run: ({ experiment: _, ...variant }, seed) => pool.run({ module, seed, order: variant satisfies VariantSource }),
     commandOf: playgroundCommandOf,
     stop: () => pool.close()

@@ -5,7 +5,9 @@ import type { RunSummary, Variant } from '../../../lib/tools/study/index.js'
 export interface StudyHost {
   /** How many runs can be in progress at once. */
   readonly jobs: number
-  /** Rejects if the run could not be carried out. */
+  /** Describes the files that could not be written. */
+  readonly writeErrors: readonly string[]
+  /** Rejects if the run crashed or got stuck. */
   run(variant: Variant, seed: number): Promise<RunSummary>
   /** Returns the command that opens a finished run in the playground. */
   commandOf(variant: Variant, seed: number): string | undefined

@@ -1,47 +1,45 @@
 // `kabuki study FILE` runs an experiment for each variant and each seed, and prints how its measures are distributed.
 // With a second file or `--without`, it also prints how the two sides differ.
 //
-// A failed check is a result, so the exit code is 0 unless a run had no verdict or the file is invalid, which give 2.
+// A failed check is a result, so the exit code is 0 unless a run had no verdict, the file is invalid or an output
+// could not be written, which give 2.
 
 import { writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import { formatDuration } from '../../../lib/runtime/std/index.js'
-import { ExperimentError, rejectedReport } from '../../../lib/tools/chaos/experiment/index.js'
+import { ExperimentError } from '../../../lib/tools/chaos/experiment/index.js'
 import { readStudyFile } from '../../../lib/tools/chaos/runner/index.js'
 import {
   firstSeedOf,
-  formatCsv,
   joinSides,
   type RunSummary,
-  reportLines,
   type Study,
   type StudyReport,
   StudyResults,
-  summarizeRun,
+  summarizeCrash,
   type Variant,
   withFirstSeed
 } from '../../../lib/tools/study/index.js'
 import { Interruption } from '../../interrupt-signals.js'
-import { describeError, exitWhenWritten, printError, write, writeData, writeJson } from '../../output.js'
+import { describeError, exitWhenWritten, printError } from '../../output.js'
 import { Progress } from '../../progress.js'
 import { createReader } from '../chaos/common-options.js'
 import type { StudyHost } from './study-host.js'
+import { type OutputOptions, writeResults } from './write-results.js'
 
 interface StudyFiles {
   readonly file: string
   readonly other: string | undefined
 }
 
-export interface StudyOptions {
+export interface StudyOptions extends OutputOptions {
   readonly without?: readonly string[]
   readonly seeds?: number
   readonly seed?: number
   readonly jobs?: number
   readonly threads?: boolean
   readonly allowHostAccess?: boolean
-  readonly html?: string
   readonly out?: string
-  readonly output: 'text' | 'json' | 'csv'
 }
 
 interface Run {
@@ -49,22 +47,26 @@ interface Run {
   readonly seed: number
 }
 
-const seedsDefault = { study: 100, comparison: 20, threads: 5 }
+interface Outcome {
+  readonly report: StudyReport
+  readonly writeErrors: readonly string[]
+}
+
+/** With fewer seeds than a comparison gets on threads, no difference can be told from luck. */
+const seedsDefault = { simulator: { study: 100, comparison: 20 }, threads: { study: 5, comparison: 12 } }
 /** A comparison keeps the times of each run's changes. */
 const runsMax = { study: 1_000_000, comparison: 10_000 }
-const reportWidth = 80
 const noVerdictCode = 2
 
 export async function study(files: StudyFiles, options: StudyOptions): Promise<void> {
   const { signal } = new Interruption()
   const progress = new Progress()
   try {
-    const report = await runStudy(files, options, signal, progress).finally(() => progress.end())
-    print(report, options.output)
-    if (options.html !== undefined)
-      writeFileSync(options.html, (await import('../../../lib/tools/study/node/index.js')).renderStudyPage(report))
-    if (report.isComplete && report.variants.some(({ results }) => results.includes('error')))
-      process.exitCode = noVerdictCode
+    const { report, writeErrors } = await runStudy(files, options, signal, progress).finally(() => progress.end())
+    const errors = [...writeErrors, ...(await writeResults(report, options))]
+    for (const error of errors) printError(error)
+    const lacksVerdict = report.isComplete && report.variants.some(({ results }) => results.includes('error'))
+    if (lacksVerdict || errors.length > 0) process.exitCode = noVerdictCode
   } catch (error) {
     for (const line of describeError(error).split('\n')) printError(line)
     process.exitCode = noVerdictCode
@@ -83,7 +85,7 @@ function readFiles({ file, other }: StudyFiles, { without = [], seed }: StudyOpt
 
 function countSeeds({ variants }: Study, options: StudyOptions): number {
   const kind = variants[0].side === undefined ? 'study' : 'comparison'
-  const { seeds = options.threads === true ? seedsDefault.threads : seedsDefault[kind] } = options
+  const { seeds = seedsDefault[options.threads === true ? 'threads' : 'simulator'][kind] } = options
   const runCount = seeds * variants.length
   if (runCount > runsMax[kind])
     throw new Error(`a ${kind} can have at most ${runsMax[kind]} runs, not ${runCount}: lower --seeds`)
@@ -97,7 +99,7 @@ async function runStudy(
   options: StudyOptions,
   signal: AbortSignal,
   progress: Progress
-): Promise<StudyReport> {
+): Promise<Outcome> {
   const parsed = readFiles(files, options)
   const hostName = options.threads === true ? 'threads' : 'simulator'
   const seeds = countSeeds(parsed, options)
@@ -123,7 +125,8 @@ async function runStudy(
   } finally {
     if (!signal.aborted) await host.stop()
   }
-  return results.report({ host: hostName, seeds }, (variant, seed) => host.commandOf(variant, seed))
+  const report = results.report({ host: hostName, seeds }, (variant, seed) => host.commandOf(variant, seed))
+  return { report, writeErrors: host.writeErrors }
 }
 
 /** Fails early if the page cannot be written, and leaves no stale one behind. */
@@ -141,36 +144,24 @@ function* runsOf({ variants }: Study, fromIndex: number, toIndex: number): Gener
 
 type AddRun = (variant: Variant, summary: RunSummary) => void
 
-/** A run that cannot reach its first step shows a mistake in the file, such as a target that does not exist. */
+/** If no variant can reach its first step, the file has a mistake, such as a target that does not exist. */
 async function runFirstSeed(host: StudyHost, parsed: Study, signal: AbortSignal, add: AddRun): Promise<void> {
-  const errors: string[] = []
+  const errors = new Map<number, string>()
   await runAll(host, runsOf(parsed, 0, 1), signal, (variant, summary) => {
     add(variant, summary)
-    if (!summary.hasStarted) errors[variant.number] = summary.failures.map(({ detail }) => detail).join('\n')
+    if (summary.isRejected) errors.set(variant.number, summary.failures.map(({ detail }) => detail).join('\n'))
   })
-  const number = errors.findIndex(error => error !== undefined)
-  if (number < 0) return
-  throw new ExperimentError(
-    parsed.variants.length > 1 ? `${errors[number]}\nThis is variant ${number}` : errors[number]
-  )
+  if (errors.size < parsed.variants.length) return
+  throw new ExperimentError(parsed.variants.length > 1 ? `${errors.get(1)}\nThis is variant 1` : errors.get(1))
 }
 
 async function runAll(host: StudyHost, runs: Iterator<Run>, signal: AbortSignal, add: AddRun): Promise<void> {
   const work = async (): Promise<void> => {
     for (let next = runs.next(); next.done !== true && !signal.aborted; next = runs.next()) {
       const { variant, seed } = next.value
-      const summary = await host
-        .run(variant, seed)
-        .catch(error => summarizeRun(rejectedReport({ file: '', host: 'simulator', seed }, describeError(error))))
+      const summary = await host.run(variant, seed).catch(error => summarizeCrash(seed, describeError(error)))
       if (!signal.aborted) add(variant, summary)
     }
   }
   await Promise.all(Array.from({ length: host.jobs }, work))
-}
-
-function print(report: StudyReport, output: StudyOptions['output']): void {
-  if (output === 'json') return writeJson(report)
-  if (output === 'text') return write(`${reportLines(report, reportWidth).join('\n')}\n`)
-  writeData(formatCsv(report))
-  for (const warning of report.warnings) printError(`warning: ${warning}`)
 }

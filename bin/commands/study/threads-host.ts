@@ -1,26 +1,35 @@
 // Runs a study on threads, each run in a new cluster. Such a run cannot be repeated, so its trace is kept
 // for as long as the run is an extreme, or the first with a kind of failure or of change.
 
-import { mkdirSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmdirSync, rmSync } from 'node:fs'
 import * as path from 'node:path'
 import { quoteShellArg } from '../../../lib/hosts/threads/index.js'
+import type { StartOptions } from '../../../lib/testing/index.js'
 import { experimentName, rejectHostAccess } from '../../../lib/tools/chaos/experiment/index.js'
 import { controlsOf, runOnThreads, type TargetCluster } from '../../../lib/tools/chaos/runner/index.js'
 import {
   type RunSummary,
+  rejectIgnoredOptions,
   type Study,
   StudyResults,
+  summarizeCrash,
   summarizeRun,
   type Variant
 } from '../../../lib/tools/study/index.js'
-import { describeError, printError } from '../../output.js'
+import { describeError } from '../../output.js'
 import { startExperimentCluster, validateCluster } from '../chaos/experiment-cluster.js'
 import { downloadTrace } from '../trace.js'
+import { findOverridingFlag } from '../up/start-cluster-options.js'
 import type { StudyHost } from './study-host.js'
 
 interface ThreadsOptions {
   readonly out?: string
   readonly allowHostAccess?: boolean
+}
+
+interface Crashes {
+  readonly count: number
+  readonly latest: string
 }
 
 export async function createThreadsHost(
@@ -33,13 +42,24 @@ export async function createThreadsHost(
       rejectHostAccess(experiment, 'if you trust the file, pass --allow-host-access')
     await validateCluster(experiment)
   }
+  rejectIgnoredOptions(study, (name, { cluster }) => {
+    const flag = findOverridingFlag(name, (cluster as StartOptions).flags ?? [])
+    return flag && `${flag} in \`flags\` overrides it: remove that flag`
+  })
   const name = experimentName(study.variants[0].source.file).replace(/^\.*$/, 'study')
-  return new ThreadsHost(study, path.join(options.out ?? path.join('.kabuki', 'study'), name), signal)
+  return new ThreadsHost(study, createTraceFolder(options.out ?? path.join('.kabuki', 'study'), name), signal)
+}
+
+/** Each start of a study gets a new folder, so that it never replaces the traces of another. */
+function createTraceFolder(parent: string, name: string): string {
+  mkdirSync(parent, { recursive: true, mode: 0o700 })
+  return mkdtempSync(path.join(parent, `${name}-`))
 }
 
 class ThreadsHost implements StudyHost {
   /** Two clusters at once would slow each other down, and so change what is measured. */
   readonly jobs = 1
+  readonly writeErrors: string[] = []
   readonly #folder: string
   readonly #signal: AbortSignal
   readonly #results: StudyResults
@@ -59,7 +79,12 @@ class ThreadsHost implements StudyHost {
     try {
       const directory = path.dirname(experiment.file)
       const options = { ...controlsOf(target, this.#signal), directory, seed, onProgress: () => undefined }
-      const summary = summarizeRun(await runOnThreads(experiment, options))
+      const report = await runOnThreads(experiment, options)
+      const crashes = (await target.call({ method: 'crashes', params: {} })) as Crashes
+      const summary =
+        crashes.count > 0
+          ? summarizeCrash(seed, `a component of kabuki crashed (${crashes.latest})`)
+          : summarizeRun(report)
       if (!this.#signal.aborted) await this.#updateTraces(variant, summary, target)
       return summary
     } finally {
@@ -72,7 +97,13 @@ class ThreadsHost implements StudyHost {
     return `kabuki playground ${quoteShellArg(this.#fileOf(number, seed))}`
   }
 
-  async stop(): Promise<void> {}
+  async stop(): Promise<void> {
+    try {
+      rmdirSync(this.#folder)
+    } catch {
+      // The folder has traces, and so stays.
+    }
+  }
 
   #fileOf(variant: number, seed: number): string {
     return path.join(this.#folder, `variant-${variant}-seed-${seed}.trace.gz`)
@@ -88,11 +119,12 @@ class ThreadsHost implements StudyHost {
     if (!notable.has(run.seed)) return
     try {
       const { page } = (await target.call({ method: 'page', params: {} })) as { page: string }
-      mkdirSync(this.#folder, { recursive: true, mode: 0o700 })
       await downloadTrace(page, this.#fileOf(variant.number, run.seed), 0)
       saved.add(run.seed)
     } catch (error) {
-      printError(`seed ${run.seed} has no trace: ${describeError(error)}`)
+      this.writeErrors.push(
+        `the trace of seed ${run.seed} of variant ${variant.number} was not saved: ${describeError(error)}`
+      )
     }
   }
 }

@@ -107,8 +107,18 @@ function parse(args: readonly string[]): UpOptions {
   return { ...command.opts<UpOptions>(), ephemeral: command.getOptionValueSource('dataDir') === 'default' }
 }
 
+const flagNameOf = (option: string): string =>
+  `--${getOwn(flagOf, option) ?? option.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`
+
+/** Returns the one of `flags` that overrides this option, if there is one. */
+export function findOverridingFlag(option: string, flags: readonly string[]): string | undefined {
+  const name = flagNameOf(option)
+  const spellings = [name, name.replace('--', '--no-')]
+  return flags.find(flag => spellings.includes(String(flag).split('=')[0] as string))
+}
+
 function toArgs(name: string, value: unknown): readonly string[] {
-  const flag = `--${getOwn(flagOf, name) ?? name.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`
+  const flag = flagNameOf(name)
   // A default of 0, false or '' needs no flag.
   const isDefault = !value && value === defaultClusterConfig[name as keyof ClusterConfig]
   if (value === undefined || isDefault) return []

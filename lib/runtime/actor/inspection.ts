@@ -54,6 +54,8 @@ export interface InspectionReport {
   hold?: HoldEntry
   /** The last error of a user's controller, unless it has reconciled that object since. */
   failure?: string
+  /** The first rule that a user's controller has broken, such as by a loop that did not end. */
+  brokenRule?: string
 }
 
 /** `object` is the name of an object in the history, if the question is about one. */

@@ -53,7 +53,14 @@ export class SeedPool {
 
   /** Rejects if the run throws or its worker dies. */
   async run<R>(task: SeedTask): Promise<R> {
-    return (await this.#pool.run(task)) as R
+    try {
+      return (await this.#pool.run(task)) as R
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException | undefined)?.code !== 'ERR_WORKER_OUT_OF_MEMORY') throw error
+      throw new Error(
+        `the simulation ran out of memory (${heapMbMax} MB): make it shorter or smaller, or look for a loop that does not end in your code`
+      )
+    }
   }
 
   /** Calls `onResult` as each run finishes, in any order. Returns the tasks that threw or whose worker died. */

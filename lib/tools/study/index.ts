@@ -3,18 +3,18 @@
 
 export { comparisonLines } from './comparison/comparison-text.js'
 export { joinSides } from './comparison/sides.js'
-export { formatCsv } from './csv.js'
 export {
   assignedTextsOf,
   describeMissing,
   describeRuns,
   describeStudy,
+  distributionIn,
   fieldNamesOf,
   formatStatistic,
   type Plotted,
   plottedMeasures
 } from './measure-values.js'
-export { type RunSummary, summarizeRun } from './run-summary.js'
+export { type RunSummary, summarizeCrash, summarizeRun } from './run-summary.js'
 export {
   firstSeedOf,
   readStudy,
@@ -33,3 +33,4 @@ export {
   statistics
 } from './study-results.js'
 export { reportLines } from './text-report.js'
+export { rejectIgnoredOptions } from './varied-options.js'

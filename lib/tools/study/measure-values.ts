@@ -17,14 +17,27 @@ export interface Plotted {
   readonly rows: readonly { readonly variant: VariantReport; readonly distribution: Distribution }[]
 }
 
+/** A time and a count of the same name are different measures. */
+export function distributionIn(
+  { measures }: VariantReport,
+  { name, unit }: Pick<Plotted, 'name' | 'unit'>
+): Distribution | undefined {
+  const distribution = getOwn(measures, name)
+  return distribution?.unit === unit ? distribution : undefined
+}
+
+/** The rows have only the values of the runs with a verdict, as their statistics do. */
 export function plottedMeasures({ variants }: StudyReport): Plotted[] {
-  const names = new Set(variants.flatMap(({ measures }) => Object.keys(measures)))
-  return [...names].map(name => {
+  const all = variants.flatMap(({ measures }) => Object.entries(measures).map(([name, { unit }]) => ({ name, unit })))
+  const distinct = new Map(all.map(measure => [`${measure.unit} ${measure.name}`, measure]))
+  return [...distinct.values()].map(measure => {
     const rows = variants.flatMap(variant => {
-      const distribution = getOwn(variant.measures, name)
-      return distribution === undefined ? [] : [{ variant, distribution }]
+      const distribution = distributionIn(variant, measure)
+      if (distribution === undefined) return []
+      const values = distribution.values.filter((_, index) => variant.results[index] !== 'error')
+      return [{ variant, distribution: { ...distribution, values } }]
     })
-    return { name, unit: rows[0]?.distribution.unit ?? 'ms', rows }
+    return { ...measure, rows }
   })
 }
 
@@ -50,10 +63,14 @@ export function formatStatistic(distribution: Distribution, statistic: Statistic
   return distribution.timedOut > 0 ? 'timeout' : '-'
 }
 
-/** Says how many runs have no value, and why. It is empty if all have one. */
-export function describeMissing({ timedOut, notReached, values }: Distribution): string {
-  const clauses = [timedOut > 0 && `${timedOut} timed out`, notReached > 0 && `${notReached} ended before it`]
-  return timedOut + notReached === 0 ? '' : `of ${values.length} runs, ${clauses.filter(Boolean).join(' and ')}`
+/** Says how many runs of a plotted row have no value, and why. It is empty if all have one. */
+export function describeMissing({ timedOut, notReached, withoutVerdict, values }: Distribution): string {
+  const clauses = [
+    timedOut > 0 && `${timedOut} timed out`,
+    notReached > 0 && `${notReached} ended before it`,
+    withoutVerdict > 0 && `${withoutVerdict} had no verdict`
+  ].filter(Boolean)
+  return clauses.length === 0 ? '' : `of ${values.length + withoutVerdict} runs, ${clauses.join(' and ')}`
 }
 
 /** Returns the study's question, or the two sides that it compares. */

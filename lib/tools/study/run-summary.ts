@@ -9,8 +9,8 @@ export interface RunSummary {
   /** The checks that failed, and the first error. */
   readonly failures: readonly Failure[]
   readonly warnings: readonly string[]
-  /** Whether the run reached its first step. */
-  readonly hasStarted: boolean
+  /** Whether an error other than a crash kept the run from completing any step. */
+  readonly isRejected: boolean
   readonly probes: readonly Pick<ExperimentReport['probes'][number], 'name' | 'share' | 'longestOutageMs'>[]
   /** Only the runs of a comparison have this. */
   readonly history?: RunHistory | undefined
@@ -22,13 +22,35 @@ export interface Failure {
   readonly detail: string
 }
 
+const incompleteHistoryError = 'the run made more changes than its history holds, so it cannot be compared: shorten it'
+
+/** Runs with different causes are different kinds of failure. */
+const noVerdictFailure = (cause: string): Failure => ({
+  name: `the run had no verdict: ${cause.split('\n')[0]}`,
+  detail: cause
+})
+
 export function summarizeRun(report: ExperimentReport): RunSummary {
-  const { seed, result, measures = [], checks, errors, warnings, history } = report
+  const { seed, measures = [], checks, warnings, history } = report
+  const errors = history?.isComplete === false ? [...report.errors, incompleteHistoryError] : report.errors
+  const result = errors.length > 0 ? 'error' : report.result
   const failures = checks
     .filter(check => check.result === 'failed')
     .map(({ name, line, detail }) => ({ name: `line ${line}: ${name}`, detail }))
-  if (errors.length > 0) failures.push({ name: 'the run had no verdict', detail: errors.join('\n') })
-  const hasStarted = errors.length === 0 || checks.some(check => check.result !== 'skipped')
+  if (errors.length > 0) failures.push(noVerdictFailure(errors.join('\n')))
+  const isRejected =
+    errors.length > 0 && report.hasCrashed !== true && checks.every(check => check.result === 'skipped')
   const probes = report.probes.map(({ name, share, longestOutageMs }) => ({ name, share, longestOutageMs }))
-  return { seed, result, measures, failures, warnings, hasStarted, probes, history }
+  return { seed, result, measures, failures, warnings, isRejected, probes, history }
 }
+
+/** Sums up a run that crashed or got stuck, and so has no report that can be trusted. */
+export const summarizeCrash = (seed: number, cause: string): RunSummary => ({
+  seed,
+  result: 'error',
+  measures: [],
+  failures: [noVerdictFailure(cause)],
+  warnings: [],
+  isRejected: false,
+  probes: []
+})

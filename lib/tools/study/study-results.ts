@@ -58,6 +58,8 @@ export interface Distribution extends Partial<Record<`${Statistic}${'' | 'Ms'}`,
   readonly values: readonly Value[]
   readonly timedOut: number
   readonly notReached: number
+  /** The other counts, the statistics and the extremes leave these runs out. */
+  readonly withoutVerdict: number
   readonly lowest: RunReference | undefined
   /** This is a run without a value, if there is one. */
   readonly highest: RunReference | undefined
@@ -195,9 +197,11 @@ function distributionOf(
   unit: Distribution['unit'],
   referenceOf: (run: RunSummary) => RunReference
 ): Distribution {
-  const values = runs.map(run => resultOf(run, name)?.value ?? null)
-  const timedOut = runs.filter(run => resultOf(run, name)?.outcome === 'failed').length
-  const extremes = findExtremes(runs, name)
+  const measuredIn = (run: RunSummary): Value => resultOf(run, name)?.value ?? null
+  const judged = runs.filter(({ result }) => result !== 'error')
+  const values = judged.map(measuredIn)
+  const timedOut = judged.filter(run => resultOf(run, name)?.outcome === 'failed').length
+  const extremes = findExtremes(judged, name)
   const quantiles = Object.entries(statistics).map(([statistic, share]) => [
     unit === 'ms' ? `${statistic}Ms` : statistic,
     quantileOf(values, share)
@@ -207,9 +211,10 @@ function distributionOf(
     ...Object.fromEntries(quantiles),
     timedOut,
     notReached: values.filter(value => value === null).length - timedOut,
+    withoutVerdict: runs.length - judged.length,
     lowest: extremes && referenceOf(extremes.lowest),
     highest: extremes && referenceOf(extremes.highest),
-    values
+    values: runs.map(measuredIn)
   }
 }
 

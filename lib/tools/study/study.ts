@@ -18,7 +18,7 @@ import {
   seedDefault,
   withoutSteps
 } from '../chaos/experiment/index.js'
-import { setField, startsWithField } from './field-path.js'
+import { type FieldKeys, findMaps, overlap, setField, startsWithField } from './field-path.js'
 
 export interface StudySource {
   readonly file: string
@@ -56,6 +56,11 @@ interface Loaders {
   readonly load: FileLoader
   readonly loadController: ControllerLoader
   loadText(name: string): string
+}
+
+interface VariedField {
+  readonly path: string
+  readonly keys: FieldKeys
 }
 
 const fieldsMax = 4
@@ -107,7 +112,8 @@ function readVary(source: StudySource): [string, readonly unknown[]][] {
   const fields = Object.entries(vary).map(([path, values]): [string, unknown[]] => {
     if (!Array.isArray(values) || values.length === 0) throw varyError(source, path, 'must be a list of values')
     if (new Set(values.map(formatAssigned)).size < values.length) throw varyError(source, path, 'repeats a value')
-    if (['seed', 'cluster.seed'].includes(path)) throw varyError(source, path, 'use --seeds instead')
+    const hasSeed = path === 'cluster' && values.some(value => isMap(value) && value.seed !== undefined)
+    if (hasSeed || ['seed', 'cluster.seed'].includes(path)) throw varyError(source, path, 'use --seeds instead')
     return [path, values]
   })
   if (fields.length > fieldsMax) throw varyError(source, '', `has ${fields.length} fields; the limit is ${fieldsMax}`)
@@ -133,10 +139,12 @@ function readWith(
 ): Experiment {
   // YAML's aliases share their values, and a path must change only one of them.
   const { vary: _, ...document } = copyOf(parseDocument(source.file, source.text)) as Record<string, unknown>
+  const varied: VariedField[] = []
   for (const { path, value } of assignments.filter(assignment => !isOfObject(assignment))) {
     if (path.startsWith('cluster.')) document.cluster ??= {}
-    const problem = setField(document, path, copyOf(value), !/^manifests\b|\.(apply|with|where|unless)\b/.test(path))
-    if (problem !== undefined) throw varyError(source, path, `matches nothing: ${problem}`)
+    const keys = setField(document, path, copyOf(value), !/^manifests\b|\.(apply|with|where|unless)\b/.test(path))
+    if (typeof keys === 'string') throw varyError(source, path, `matches nothing: ${keys}`)
+    claimField(source, varied, { path, keys })
   }
   const experiment = withVariantInErrors(assignments, () =>
     readExperimentDocument(
@@ -147,8 +155,18 @@ function readWith(
       name => JSON.parse(load(`controller ${name}`, loaders => loaders.loadController(name)))
     )
   )
-  for (const assignment of assignments.filter(isOfObject)) setInManifests(source, experiment, assignment)
+  for (const assignment of assignments.filter(isOfObject))
+    for (const keys of setInManifests(source, experiment, document, assignment))
+      claimField(source, varied, { path: assignment.path, keys })
   return { ...experiment, isStudy: true }
+}
+
+/** If two paths set one field, a row would be labelled with a value that its runs did not have. */
+function claimField(source: StudySource, varied: VariedField[], field: VariedField): void {
+  const other = varied.find(({ path, keys }) => path !== field.path && overlap(keys, field.keys))
+  if (other !== undefined)
+    throw varyError(source, field.path, `overlaps ${other.path}, so one would replace the other's value: remove one`)
+  varied.push(field)
 }
 
 function withVariantInErrors(assignments: readonly Assignment[], read: () => Experiment): Experiment {
@@ -161,17 +179,28 @@ function withVariantInErrors(assignments: readonly Assignment[], read: () => Exp
   }
 }
 
-function setInManifests(source: StudySource, experiment: Experiment, { path, value }: Assignment): void {
-  const named = manifestsOf(experiment).map(({ object }) => ({
-    object,
-    name: `${object.kind.toLowerCase()}/${object.metadata.name}`
-  }))
+function manifestNameOf({ kind, metadata }: { readonly kind?: unknown; readonly metadata?: unknown }): string {
+  return `${String(kind).toLowerCase()}/${isMap(metadata) ? metadata.name : ''}`
+}
+
+/** Returns the fields that it has set: by the manifest's position, and by its place in the document if it is inline. */
+function setInManifests(
+  source: StudySource,
+  experiment: Experiment,
+  document: object,
+  { path, value }: Assignment
+): FieldKeys[] {
+  const named = manifestsOf(experiment).map(({ object }, index) => ({ object, index, name: manifestNameOf(object) }))
   const lowerPath = path.replace(/^[^/]+/, kind => kind.toLowerCase())
   const matches = named.filter(({ name }) => startsWithField(lowerPath, name))
   const length = Math.max(...matches.map(({ name }) => name.length))
   if (matches.length === 0) throw varyError(source, path, 'matches nothing: no manifest has this kind and name')
-  for (const { object } of matches.filter(({ name }) => name.length === length)) {
-    const problem = setField(object, path.slice(length + 1), copyOf(value), false)
-    if (problem !== undefined) throw varyError(source, path, `matches nothing: ${problem}`)
-  }
+  const inline = findMaps(document, map => manifestNameOf(map) === lowerPath.slice(0, length))
+  return matches
+    .filter(({ name }) => name.length === length)
+    .flatMap(({ object, index }) => {
+      const keys = setField(object, path.slice(length + 1), copyOf(value), false)
+      if (typeof keys === 'string') throw varyError(source, path, `matches nothing: ${keys}`)
+      return [[`manifest ${index}`], ...inline].map(place => [...place, ...keys])
+    })
 }

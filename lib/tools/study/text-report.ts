@@ -115,6 +115,12 @@ const missingLines = ({ rows }: Plotted, wrap: Wrap): string[] =>
 
 const commandLines = (command: string | undefined): string[] => (command === undefined ? [] : [`  ${command}`])
 
+/** The name of a run without a verdict already includes its cause. */
+function describeExample(name: string, detail: string, seed: number): string {
+  const [firstLine = ''] = detail.split('\n')
+  return name.endsWith(firstLine) ? `Seed ${seed}` : `Seed ${seed}: ${firstLine}`
+}
+
 function checkLines({ variants }: StudyReport, hasOtherResults: boolean, wrap: Wrap): string[] {
   if (variants.every(({ failures }) => failures.length === 0))
     return hasOtherResults ? [] : ['No check failed in any run.']
@@ -125,7 +131,7 @@ function checkLines({ variants }: StudyReport, hasOtherResults: boolean, wrap: W
       ...wrap(`${prefixOf(variant)}${passed} of ${count} runs passed.`),
       ...variant.failures.flatMap(({ name, detail, seeds, seed, command }) => [
         ...wrap(`Failed in ${seeds.length} of ${count}: ${name}`, '  '),
-        ...(detail === '' ? [] : wrap(`Seed ${seed}: ${detail.split('\n')[0]}`, '    ')),
+        ...wrap(describeExample(name, detail, seed), '    '),
         ...commandLines(command).map(line => `  ${line}`)
       ])
     ]

@@ -13,7 +13,7 @@ export {
   unsupportedFaultMessage
 } from './fault-schedule.js'
 export { shadowedGlobalNames } from './forbidden-globals.js'
-export { ModuleInstance } from './module-instance.js'
+export { ModuleInstance, UserException } from './module-instance.js'
 export { formatSeconds } from './operation-history.js'
 export { actorRulesGuarantee, RunChecker, type RunFailure, type RunVerdict } from './run-checker.js'
 export type { ActorReport, RunEvent } from './run-events.js'

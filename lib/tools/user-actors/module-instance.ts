@@ -41,6 +41,9 @@ export interface FrozenValueMessage {
 const moduleObject: FrozenValueMessage = { description: 'a module-level object', rule: rules.shared }
 
 /** The instance whose guarded call is under way. */
+/** Reports an exception of the user's code, as opposed to any other broken rule. */
+export class UserException extends Error {}
+
 let currentInstance: ModuleInstance | undefined
 const forbidden = createForbiddenGlobals((action, rule) =>
   (currentInstance as ModuleInstance).throwViolation(action, rule)
@@ -91,7 +94,7 @@ export class ModuleInstance {
       const stack = error instanceof Error ? error.stack : undefined
       if (error instanceof TypeError && frozenErrorPattern.test(error.message))
         this.#recordViolation(`changed ${frozen.description} (${error.message})`, frozen.rule, stack)
-      else this.#recordViolation(`threw ${formatUserValue(error)}`, throwRule, stack)
+      else this.#recordViolation(`threw ${formatUserValue(error)}`, throwRule, stack, UserException)
     }
     const violation = this.#violation
     currentInstance = caller
@@ -108,10 +111,10 @@ export class ModuleInstance {
   }
 
   /** Records a rule violation and returns its error. Only the first violation of a call is kept. */
-  #recordViolation(action: string, rule: string, stack = ''): Error {
+  #recordViolation(action: string, rule: string, stack = '', Kind: new (message: string) => Error = Error): Error {
     if (this.#violation !== undefined) return this.#violation
     const locations = [...new Set(sourceLocationsIn(this.#compiled, stack))].slice(0, locationsMax)
-    this.#violation = new Error(
+    this.#violation = new Kind(
       `${this.#callLabel} ${action.slice(0, actionLengthMax)}${locations.length === 0 ? '' : ` at ${locations.join(', from ')}`}. ${rule}.`
     )
     this.#violation.stack = this.#violation.message // Kabuki's own stack frames would not help the user.

@@ -1,9 +1,17 @@
 // Tests how a study is read, summed up and formatted. No cluster runs here.
 
 import t from 'tap'
-import { manifestsOf, readExperiment } from '../../../lib/tools/chaos/experiment/index.js'
-import { formatCsv, readStudy, readVariant, reportLines, StudyResults } from '../../../lib/tools/study/index.js'
-import { renderStudyPage } from '../../../lib/tools/study/node/index.js'
+import { manifestsOf, readExperiment, rejectedReport } from '../../../lib/tools/chaos/experiment/index.js'
+import {
+  readStudy,
+  readVariant,
+  rejectIgnoredOptions,
+  reportLines,
+  StudyResults,
+  summarizeCrash,
+  summarizeRun
+} from '../../../lib/tools/study/index.js'
+import { formatCsv, renderStudyPage } from '../../../lib/tools/study/node/index.js'
 import { quantileOf } from '../../../lib/tools/study/statistics.js'
 
 const configMap = '{ apiVersion: v1, kind: ConfigMap, metadata: { name: a.b }, data: { x.y: old } }'
@@ -42,6 +50,13 @@ t.test('a mistake in `vary` is reported with its line', async t => {
     ['{ cluster.stores: 3 }', 'must be a list of values'],
     ['{ cluster.stores: [3, 3] }', 'repeats a value'],
     ['{ seed: [1, 2] }', 'use --seeds instead'],
+    ['{ cluster: [{ seed: 1 }, { seed: 2 }] }', 'use --seeds instead'],
+    ['{ cluster.stores: [3, 5], cluster: [{ nodes: 0 }] }', 'vary.cluster: overlaps cluster.stores'],
+    ['{ cluster: [{ stores: 1 }], cluster.stores: [3, 5] }', 'vary.cluster.stores: overlaps cluster,'],
+    ['{ "steps[0].fault.for": [1s], "steps[stop].fault.for": [2s] }', 'overlaps steps[0].fault.for'],
+    ['{ configmap/a.b.data.x.y: [a], ConfigMap/a.b.data: [{}] }', 'overlaps configmap/a.b.data.x.y'],
+    ['{ configmap/a.b.data.x.y: [a], "manifests[0].data.x.y": [b] }', 'overlaps manifests[0].data.x.y'],
+    ['{ cluster.electionTimeout: [1s], cluster.electionTimeoutMs: [2000] }', 'is the same as'],
     ['{ __proto__.x: [1] }', 'matches nothing'],
     [`{ cluster.nodes: ${many}, cluster.podDelayMs: ${many} }`, 'makes 121 variants; the limit is 100']
   ])
@@ -86,7 +101,7 @@ function reportOf(values, order = values.map((_, index) => index)) {
     const measures = [{ name: hostile, unit: 'ms', value, outcome: value === null ? 'failed' : 'measured' }]
     const failures = value === null ? [{ name: hostile, detail: hostile }] : []
     const result = value === null ? 'failed' : 'passed'
-    results.add(study.variants[0], { seed: index + 1, result, measures, failures, warnings: [], hasStarted: true })
+    results.add(study.variants[0], { seed: index + 1, result, measures, failures, warnings: [], isRejected: false })
   }
   return results.report({ host: 'simulator', seeds: values.length }, (_, seed) => `open ${seed}`)
 }
@@ -118,4 +133,71 @@ t.test("users' text stays text in the terminal, in CSV and in the page", async t
   const page = renderStudyPage(report)
   t.notMatch(page.replaceAll(/="[^"]*"/g, ''), /<img|<script/)
   t.equal(page.match(/<figure><svg/g).length, 2)
+})
+
+t.test('a host can reject a varied option that it would not apply, under each of its names', async t => {
+  const check = text =>
+    rejectIgnoredOptions(read(`${text}\n${steps}`), name => (name === 'nodeGraceMs' ? 'it is fixed' : undefined))
+  for (const vary of ['cluster.nodeGrace: [5s]', 'cluster.nodeGraceMs: [5000]', 'cluster: [{ nodeGrace: 5s }]'])
+    t.throws(() => check(`vary: { ${vary} }`), /cannot vary, because it is fixed/, vary)
+  t.doesNotThrow(() => check('cluster: { nodeGrace: 5s }\nvary: { cluster.stores: [3] }'))
+})
+
+function reportWith(text, runs) {
+  const study = read(text)
+  const results = new StudyResults(study)
+  for (const variant of study.variants) for (const run of runs) results.add(variant, run)
+  return results.report({ host: 'simulator', seeds: runs.length }, () => undefined)
+}
+
+const passed = (seed, value) => ({
+  seed,
+  result: 'passed',
+  measures: [{ name: 'leader', value }],
+  failures: [],
+  warnings: []
+})
+
+t.test('a run without a verdict keeps its seed and its cause, and does not move the statistics', async t => {
+  const report = reportWith(steps, [
+    passed(1, 10),
+    summarizeCrash(2, 'no memory'),
+    passed(3, 20),
+    summarizeCrash(4, 'stuck')
+  ])
+  t.hasStrict(report.variants[0].measures.leader, {
+    values: [10, null, 20, null],
+    medianMs: 15,
+    maxMs: 20,
+    withoutVerdict: 2,
+    notReached: 0,
+    highest: { seed: 3 }
+  })
+  t.match(
+    reportLines(report, 80).join('\n'),
+    /Of 4 runs, 2 had no verdict[\s\S]*no memory\n +Seed 2\n.*stuck\n +Seed 4/
+  )
+  t.match(formatCsv(report), '1,4,error,,the run had no verdict: stuck')
+})
+
+t.test('a run whose history has lost changes cannot be compared, and has no verdict', async t => {
+  const report = { ...rejectedReport({ file: 'x.yaml', host: 'simulator', seed: 1 }, ''), result: 'passed', errors: [] }
+  t.equal(summarizeRun({ ...report, history: { isComplete: true } }).result, 'passed')
+  t.equal(summarizeRun({ ...report, history: { isComplete: false } }).result, 'error')
+})
+
+t.test('each column of the CSV has its own name', async t => {
+  const counts = ['failures', 'failures (2)', 'answer'].map(name => `{ count: { get: pods }, measure: ${name} }`)
+  const [head] = formatCsv(reportWith(`vary: { answer: [a] }\nsteps: [${counts}]`, [])).split('\n')
+  t.equal(head, 'variant,answer,seed,result,failures (2),failures (2) (2),answer (2),failures')
+})
+
+t.test('no cell becomes a formula, at whichever character a spreadsheet splits the CSV', async t => {
+  const texts = ['a;=2+2', 'a\t@b', 'a; +1', 'a;"-1+1', 'a\n=1', ' =1']
+  const csv = formatCsv(reportWith(`vary: { answer: ${JSON.stringify(texts)} }\n${steps}`, [passed(1, 10)]))
+  t.strictSame(
+    csv.split(/[,;\t\n]/).filter(cell => /^[\s"]*[=+\-@]/.test(cell)),
+    []
+  )
+  t.match(csv, `1,"a;'=2+2",1,passed,10,`)
 })

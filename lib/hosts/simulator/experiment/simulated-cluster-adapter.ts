@@ -29,9 +29,11 @@ import { ClusterHistory, ObjectRecorder } from '../../../observability/history/c
 import { answerQuestion, componentsInTrace, type Explanation } from '../../../observability/history/why/index.js'
 import type { ActorFacts, ActorInspection, Flow } from '../../../runtime/actor/index.js'
 import type { PendingResult as SimulatedResult, WorldObserver } from '../../../runtime/sim/index.js'
+import { formatDuration } from '../../../runtime/std/index.js'
 import type { HistoryRecord, TracedObject, TraceRecord } from '../../../runtime/trace/index.js'
 import {
   type ApiCall,
+  durationMsMax,
   type Experiment,
   ExperimentError,
   type ExperimentHost,
@@ -67,13 +69,14 @@ export interface SimulateExperimentOptions {
 
 type FactsListener = (address: string, facts: ActorFacts | undefined) => void
 
-const ticksPerYield = 100
 const startMsMax = 60_000
 /** The store's first election can need several rounds, each of up to twice the election timeout. */
 const startElectionTimeoutsMax = 10
 const faultOwner = 'experiment'
+/** A step can wait for a duration and its jitter, and the rest of a run for its start and its final conditions. */
+const stepMsMax = 3 * durationMsMax
 
-/** Yields the run after each virtual second, so that its caller can show it or interrupt it. */
+/** Yields the run after each tick, so that its caller can show it or interrupt it. */
 export function* simulateExperiment(
   experiment: Experiment,
   options: SimulateExperimentOptions
@@ -86,10 +89,14 @@ export function* simulateExperiment(
     asksWhy ? { ...options, onHistory: options.onHistory ?? (() => undefined) } : options
   )
   const run = new ExperimentRun(experiment, host, options.seed)
-  host.start()
-  for (let ticks = 1; run.tick(); ticks++) {
+  for (; !host.checkStart(); yield run) host.tick()
+  const limitMs = (flattenSteps(experiment.steps).length + 1) * stepMsMax
+  for (; run.tick(); yield run) {
+    if (host.nowMs() > limitMs)
+      throw new Error(
+        `the run has not ended after ${formatDuration(limitMs)} of simulated time, at "${run.activity}": report this as a bug of kabuki`
+      )
     host.tick()
-    if (ticks % ticksPerYield === 0) yield run
   }
   return host.reportOf(run)
 }

@@ -1,11 +1,12 @@
 // Aborts a turn of a user's actor that is stuck where no loop probe runs, such as in a regular expression, and names
 // the actor.
 //
-// It relies on V8's script timeout, which interrupts any code. The simulated world is unusable afterwards.
+// The simulated world is unusable afterwards.
 
-import { createContext, Script } from 'node:vm'
 import type { World } from '../../../runtime/sim/index.js'
 import { turnTimeoutMessage, turnTimeoutMs } from '../../../tools/user-actors/index.js'
+import { StuckSimulationError } from './run-to-end.js'
+import { runWithin, type timedOut } from './time-limit.js'
 
 /** The timeout restarts at this interval, so that a long run is not mistaken for a stuck turn. */
 const sliceMs = 1_000
@@ -13,8 +14,6 @@ const sliceMs = 1_000
 export class TurnWatchdog {
   /** Whether the watchdog aborted the most recent run. */
   hasAborted = false
-  readonly #script = new Script('slice()')
-  readonly #context = createContext()
   #currentActor: string | undefined
 
   readonly onCall = (actor: string | undefined): void => {
@@ -23,18 +22,15 @@ export class TurnWatchdog {
 
   readonly watched = (world: World, isDone: () => boolean, untilMs: number): string | undefined => {
     this.hasAborted = false
-    this.#context.slice = (): boolean => {
+    const slice = (): boolean => {
       const endMs = performance.now() + sliceMs
       return world.runUntil(() => isDone() || performance.now() > endMs, untilMs) && !isDone()
     }
-    try {
-      while (this.#script.runInContext(this.#context, { timeout: sliceMs + turnTimeoutMs }));
-      return undefined
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT' || this.#currentActor === undefined)
-        throw error
-      this.hasAborted = true
-      return turnTimeoutMessage(this.#currentActor)
-    }
+    let outcome: boolean | typeof timedOut = true
+    while (outcome === true) outcome = runWithin(sliceMs + turnTimeoutMs, slice)
+    if (outcome === false) return undefined
+    if (this.#currentActor === undefined) throw new StuckSimulationError(turnTimeoutMs)
+    this.hasAborted = true
+    return turnTimeoutMessage(this.#currentActor)
   }
 }

@@ -6,6 +6,7 @@ import type { Experiment, ExperimentReport } from '../../../tools/chaos/experime
 import { simulateExperiment } from '../experiment/index.js'
 import { clusterActors } from './cluster-seed.js'
 import { loadControllerSupervisor } from './load-controller-supervisor.js'
+import { runSlice } from './run-to-end.js'
 
 export interface SimulatedExperimentOptions {
   readonly seed: number
@@ -20,7 +21,7 @@ export async function runInSimulator(
 ): Promise<ExperimentReport> {
   const simulation = simulateExperiment(experiment, { ...options, cast: clusterActors, loadControllerSupervisor })
   for (;;) {
-    const next = simulation.next()
+    const next = runSlice(simulation)
     if (next.done === true) return next.value
     options.onProgress?.(next.value.activity)
     await breathe() // Yield to the event loop so that signal handlers can run.

@@ -12,12 +12,13 @@ import {
 import { type SurveyResult, surveyApplication } from '../../../tools/chaos/scenarios/index.js'
 import { SimulatedHost, simulateExperiment } from '../experiment/index.js'
 import { clusterActors as cast } from './cluster-seed.js'
+import { runToEnd } from './run-to-end.js'
 
 /** Without a task, it only loads the actors. */
 export const runSeed = (seed: number, task?: SurveyTask | ScenarioTask): SurveyResult | JudgedReport | undefined =>
   task && ('setup' in task ? survey(seed, task) : run(seed, task))
 
-function finish<R>(steps: Generator<unknown, R, void>, between = (): void => {}): R {
+function finish<R>(steps: Generator<unknown, R, void>, between: () => void): R {
   for (let next = steps.next(); ; next = steps.next()) {
     if (next.done === true) return next.value
     between()
@@ -38,7 +39,9 @@ function run(seed: number, task: ScenarioTask): JudgedReport {
   const [{ folder, manifests }, recording] = [task, new SimulationRecording()]
   const experiment = { ...experimentOf(task), recordsTimeline: folder !== undefined }
   const report = judgeExperiment(
-    finish(simulateExperiment(experiment, { cast, seed, record: folder === undefined ? undefined : recording.record })),
+    runToEnd(
+      simulateExperiment(experiment, { cast, seed, record: folder === undefined ? undefined : recording.record })
+    ),
     task
   )
   if (report.result === 'passed' || folder === undefined) return report

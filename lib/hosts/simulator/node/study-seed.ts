@@ -5,11 +5,9 @@ import { type RunSummary, readVariant, summarizeRun, type VariantSource } from '
 import { simulateExperiment } from '../experiment/index.js'
 import { clusterActors as cast } from './cluster-seed.js'
 import { loadControllerSupervisor } from './load-controller-supervisor.js'
+import { runToEnd } from './run-to-end.js'
 
 export function runSeed(seed: number, variant: VariantSource): RunSummary {
   const experiment = readVariant(variant)
-  for (const simulation = simulateExperiment(experiment, { cast, loadControllerSupervisor, seed }); ; ) {
-    const next = simulation.next()
-    if (next.done === true) return summarizeRun(next.value)
-  }
+  return summarizeRun(runToEnd(simulateExperiment(experiment, { cast, loadControllerSupervisor, seed })))
 }

@@ -39,11 +39,15 @@ function readExperiment(played: PlayedExperiment): Experiment {
   return experiment
 }
 
+/** Progress is reported after each virtual second. */
+const ticksPerReport = 100
+
 async function judge(request: ToExperiment): Promise<void> {
   const experiment = readExperiment(request)
   const { file, seed = seedDefault } = experiment
   for (const simulation = simulateExperiment(experiment, { cast: await loadClusterActors(), seed }); ; ) {
-    const next = simulation.next()
+    let next = simulation.next()
+    for (let ticks = 1; ticks < ticksPerReport && next.done !== true; ticks++) next = simulation.next()
     const { checks } = next.value
     const progress =
       next.done === true

@@ -4,4 +4,4 @@
 export { endStateOf, waitsAtEnd } from './end-state.js'
 export { describeOccurrence, explainOccurrence } from './explain-occurrence.js'
 export { type FirstDifference, findFirstDifference } from './first-difference.js'
-export { type Occurrence, type Outline, occurrencesMax, outlineOf } from './outline.js'
+export { type Occurrence, type Outline, outlineOf } from './outline.js'

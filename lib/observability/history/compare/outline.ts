@@ -37,8 +37,6 @@ export interface Period {
 export type Outline = ReadonlyMap<string, readonly Occurrence[]>
 
 export const holdMsMin = 5_000
-/** Later occurrences of one kind of change are not compared. */
-export const occurrencesMax = 1_000
 
 /** Other changes have the meaning of these: a Service's decisions say when it loses or gains its endpoints. */
 const derivedKinds = new Set(['Event', 'Endpoints', 'EndpointSlice'])
@@ -64,10 +62,7 @@ export function outlineOf(history: History, period: Period): Outline {
   }
   for (const hold of lastingHolds(history, timeOf))
     add(hold, hold.entry.author ?? hold.entry.holder, generalize(hold.entry.text), timeOf(hold) + holdMsMin)
-  for (const occurrences of outline.values()) {
-    occurrences.sort((a, b) => a.atMs - b.atMs)
-    occurrences.splice(occurrencesMax)
-  }
+  for (const occurrences of outline.values()) occurrences.sort((a, b) => a.atMs - b.atMs)
   return outline
 }
 

@@ -99,6 +99,12 @@ export const unsimulatedOptionWarnings = (experiment: Experiment): string[] =>
       : undefined
   )
 
+/** Returns the value that the simulator uses for this option whatever the file says, if there is one. */
+export function fixedSimulatorValueOf(name: string): string | undefined {
+  const { simulator }: ClusterOption = clusterOptions[name as ClusterOptionName]
+  return typeof simulator === 'object' ? simulator.uses : undefined
+}
+
 function hostAccessOf({ hostAccess }: ClusterOption, value: unknown): string | undefined {
   if (value === false || (Array.isArray(value) && value.length === 0)) return undefined
   return typeof hostAccess === 'function' ? hostAccess(value) : hostAccess

@@ -41,6 +41,8 @@ export interface ExperimentHost {
   faults(): PendingResult<FaultList>
   /** Starts a user's controller on its own machine. It is done once the controller has listed its kinds. */
   addController(controller: NewController): PendingResult<unknown>
+  /** Lists the crashes of users' controllers by address. In the simulator, a crash ends the run. */
+  controllerCrashes?(): PendingResult<Readonly<Record<string, ControllerCrash>> | undefined>
   /** Removes a controller and its RBAC objects. This is absent if no cluster of this host outlives a run. */
   removeController?(name: string): PendingResult<unknown>
   /** Moves the cluster's clock ahead of the host's time. */
@@ -79,6 +81,13 @@ export interface ExperimentHost {
 }
 
 export type FactsFollower = (listener: (address: string, facts: ActorFacts | undefined) => void) => () => void
+
+export interface ControllerCrash {
+  /** How often the controller has crashed. */
+  readonly count: number
+  /** The last cause, such as `ran out of memory`. */
+  readonly cause: string
+}
 
 export interface RecordedHistory {
   readonly records: readonly HistoryRecord[]

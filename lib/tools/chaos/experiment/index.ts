@@ -3,12 +3,13 @@
 
 export { ExperimentApiClient } from './api-client.js'
 export { isProberMessage } from './call-tracer.js'
-export { rejectHostAccess, rejectUnsimulatedOptions } from './cluster-field-parser.js'
+export { fixedSimulatorValueOf, rejectHostAccess, rejectUnsimulatedOptions } from './cluster-field-parser.js'
 export type {
   AdvanceResult,
   ApiCall,
   ContainerCommand,
   ContainerCommandResult,
+  ControllerCrash,
   ExperimentHost,
   FactsFollower,
   PendingResult,

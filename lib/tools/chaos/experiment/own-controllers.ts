@@ -6,6 +6,7 @@ import { controllerAddress, controllerMachine } from '../../../kubernetes/topolo
 import type { ExperimentApiClient } from './api-client.js'
 import {
   awaitResult,
+  type ControllerCrash,
   type ExperimentHost,
   ExperimentRunError,
   type PendingResult,
@@ -16,11 +17,28 @@ import { type Experiment, type ExperimentController, formatProblemAt } from './e
 const ownWritesWarning =
   'your controllers always see their own earlier writes. controller-runtime does not guarantee that, so this run cannot show the bugs that a stale cache causes'
 
+/** This is longer than it takes the watchdog to end a thread that is stuck. */
+const responseMsMax = 30_000
+
+interface ControllerReview {
+  /** The exceptions that a `reconcile` still throws. They are retried, as in any controller. */
+  readonly failures: string[]
+  /** What kept a controller from running as it was written, so that the run has no verdict. */
+  readonly crashes: string[]
+}
+
+function* valueOrUndefined<V>(pending: PendingResult<V>): Task<V | undefined> {
+  while (!pending.done) yield
+  return pending.value
+}
+
 export class OwnControllers {
   readonly #host: ExperimentHost
   readonly #client: ExperimentApiClient
   readonly #experiment: Experiment
   readonly #additions = new Map<ExperimentController, PendingResult<unknown>>()
+  /** How often an earlier controller of the same name has crashed in this cluster, by its address. */
+  readonly #earlierCrashes = new Map<string, number>()
 
   constructor(host: ExperimentHost, client: ExperimentApiClient, experiment: Experiment) {
     this.#host = host
@@ -48,22 +66,43 @@ export class OwnControllers {
   *start(): Task<void> {
     for (const controller of this.#experiment.controllers) {
       yield* this.#awaitKinds(controller)
+      const address = controllerAddress(controller.definition.name)
+      this.#earlierCrashes.set(address, (yield* this.#readLatestCrash(address))?.count ?? 0)
       const addition = this.#host.addController(controller.definition)
       this.#additions.set(controller, addition)
       yield* awaitResult(addition, controller.path)
     }
   }
 
-  /** Describes each controller whose `reconcile` is failing. The simulator keeps no log that would show it. */
-  *describeFailures(): Task<string[]> {
-    const failures: string[] = []
+  /** Says what has gone wrong in the controllers. The simulator keeps no log that would show it. */
+  *review(): Task<ControllerReview> {
+    const review: ControllerReview = { failures: [], crashes: [] }
     for (const { definition, path } of this.#additions.keys()) {
-      const inspection = this.#host.inspect(controllerAddress(definition.name))
-      while (!inspection.done) yield
-      const failure = inspection.value?.failure
-      if (failure !== undefined) failures.push(formatProblemAt(this.#experiment, path, failure))
+      const { failure, crash } = yield* this.#examine(definition.name)
+      if (crash !== undefined) review.crashes.push(formatProblemAt(this.#experiment, path, crash))
+      else if (failure !== undefined) review.failures.push(formatProblemAt(this.#experiment, path, failure))
     }
-    return failures
+    return review
+  }
+
+  /** A controller that does not respond is in a long turn, which ends by itself or in a crash. */
+  *#examine(name: string): Task<{ readonly failure?: string | undefined; readonly crash?: string | undefined }> {
+    const address = controllerAddress(name)
+    for (const deadlineMs = this.#host.nowMs() + responseMsMax; this.#host.nowMs() < deadlineMs; yield) {
+      const inspection = yield* valueOrUndefined(this.#host.inspect(address))
+      const crash = yield* this.#readLatestCrash(address)
+      if (crash !== undefined && crash.count > (this.#earlierCrashes.get(address) ?? 0))
+        return { crash: `${name} ${crash.cause}: look for a loop or a regular expression that does not end` }
+      if (inspection !== undefined) return { failure: inspection.failure, crash: inspection.brokenRule }
+      const topology = yield* valueOrUndefined(this.#host.topology({ pods: false }))
+      if (topology?.parts.find(part => part.address === address)?.state !== 'running') return {}
+    }
+    return { crash: `${name} has not responded for ${responseMsMax / 1000} s: look for a loop that does not end` }
+  }
+
+  *#readLatestCrash(address: string): Task<ControllerCrash | undefined> {
+    if (this.#host.controllerCrashes === undefined) return undefined
+    return (yield* valueOrUndefined(this.#host.controllerCrashes()))?.[address]
   }
 
   /** Tries to remove every controller before it throws for those that remain. */

@@ -72,8 +72,8 @@ export function* prepare(experiment: Experiment, context: ExperimentContext, war
   function* rejectUnready(text: string, path: string): Task<never> {
     const head = `not ready after ${formatDuration(experiment.readyWithinMs)}: ${text}`
     const pods = yield* describeUnhealthyPods(client)
-    const controllers = yield* context.controllers.describeFailures()
-    throw new ExperimentRunError([head, ...pods, ...controllers].join('\n'), path)
+    const { failures } = yield* context.controllers.review()
+    throw new ExperimentRunError([head, ...pods, ...failures].join('\n'), path)
   }
   for (const manifest of experiment.manifests.filter(
     ({ object }) => awaitedKinds.includes(object.kind) && !isTransientHook({ object })

@@ -42,6 +42,8 @@ export interface ExperimentReport {
   readonly notes: readonly string[]
   /** What the run left untested, such as the part of its target that a fault did not reach. */
   readonly warnings: readonly string[]
+  /** This is set if a user's controller crashed, got stuck or broke a rule. `errors` has the cause. */
+  readonly hasCrashed?: true
   readonly errors: readonly string[]
   /** The trace hash, which is the same for identical simulator runs. */
   readonly hash?: string

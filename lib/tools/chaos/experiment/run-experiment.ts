@@ -176,7 +176,8 @@ export class ExperimentRun {
       ...(yield* this.#collectErrors(this.#cleanUp(), false))
     ]
     const { controllers } = this.#context
-    const controllerFailures = this.#startedMs === undefined ? [] : yield* controllers.describeFailures()
+    const { failures: controllerFailures, crashes } = yield* controllers.review()
+    errors.unshift(...crashes)
     errors.push(...(yield* this.#collectErrors(controllers.remove(), false)))
     const { file, question, answer, sharedClusterNote } = this.#experiment
     const { host, executor, probers } = this.#context
@@ -245,6 +246,7 @@ export class ExperimentRun {
       ...(this.#recorder?.diagnosis && { diagnosis: this.#recorder.diagnosis }),
       ...(timeline && this.#experiment.recordsTimeline === true && { timeline }),
       ...(this.#history && { history: this.#history }),
+      ...(crashes.length > 0 && { hasCrashed: true }),
       notes,
       warnings,
       errors

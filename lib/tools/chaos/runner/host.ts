@@ -11,6 +11,7 @@ import type { ActorInspection } from '../../../runtime/actor/index.js'
 import { createProcessGuard, shellCommandLine } from '../../../runtime/platform/index.js'
 import {
   type AdvanceResult,
+  type ControllerCrash,
   type Experiment,
   type ExperimentCheck,
   type ExperimentHost,
@@ -53,6 +54,10 @@ export interface LiveExperimentOptions extends ClusterControls {
 
 interface InspectReply {
   readonly inspection?: ActorInspection
+}
+
+interface CrashesReply {
+  readonly controllers?: Readonly<Record<string, ControllerCrash>>
 }
 
 /** How many trailing characters of a command's output are kept. */
@@ -123,6 +128,7 @@ function createHost(
     inject: fault => callControl('injectOwnFault', { fault, owner }),
     faults: () => callControl('ownFaults', { owner }),
     addController: controller => callControl('addController', controller),
+    controllerCrashes: () => toPendingResult(control('crashes', {}).then(reply => (reply as CrashesReply).controllers)),
     removeController: name => callControl('removeController', { name }),
     advanceClock: byMs => toPendingResult(advanceClock(byMs) as Promise<AdvanceResult>),
     why: (target, namespace) => callControl('why', { target, namespace }),

@@ -1,6 +1,5 @@
 // Compares the runs of two variants. It reports only what holds across their seeds.
 
-import { occurrencesMax } from '../../../observability/history/compare/index.js'
 import { quantileOf } from '../statistics.js'
 import { type BySide, changeSeriesOf, type Difference, type DifferenceContext, listDifferences } from './differences.js'
 import { type Ending, endingCandidatesOf, listEndings } from './endings.js'
@@ -49,17 +48,8 @@ export function compareVariants(compared: ComparedVariants): Comparison | undefi
   const lastedMs = { A: medianLengthOf(runs.A), B: medianLengthOf(runs.B) }
   const differences = listDifferences(changes.filter(differs), { ...compared, lastedMs })
   const endings = listEndings(candidates, differs, sides)
-  const warnings = limitsOf([...runs.A, ...runs.B])
+  const warnings: string[] = []
   if (lead > count && differences.length + endings.length > 0)
     warnings.push('with so few seeds, a difference can be luck: raise --seeds')
   return { variants, runs: count, leadMin, lastedMs, differences, endings, warnings }
-}
-
-function limitsOf(runs: readonly ComparedRun[]): string[] {
-  const warnings: string[] = []
-  if (runs.some(({ isComplete }) => !isComplete))
-    warnings.push('a run has dropped its oldest records, so an earlier difference may be missing')
-  if (runs.some(({ timesMs }) => [...timesMs.values()].some(({ length }) => length >= occurrencesMax)))
-    warnings.push(`only the first ${occurrencesMax} changes of each kind were compared`)
-  return warnings
 }

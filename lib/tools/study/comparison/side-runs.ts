@@ -24,7 +24,6 @@ export interface ComparedRun {
   /** How many objects of each group are in each state after the last step. */
   readonly endCounts: ReadonlyMap<string, ReadonlyMap<string, number>>
   readonly probes: RunSummary['probes']
-  readonly isComplete: boolean
 }
 
 /** One run's occurrence of a change. */
@@ -71,15 +70,16 @@ export class SideRuns {
     return [...new Set([...this.#examples.values()].flat())].map(({ seed }) => seed)
   }
 
-  add({ seed, history: recorded, probes }: RunSummary): void {
-    if (recorded === undefined) return
-    const { records, components, startedMs, stepsEndedMs, nowMs, isComplete } = recorded
+  /** A run without a verdict is left out, because it would seem to lack every change after its end. */
+  add({ seed, result, history: recorded, probes }: RunSummary): void {
+    if (recorded === undefined || result === 'error') return
+    const { records, components, startedMs, stepsEndedMs, nowMs } = recorded
     const history = new History(records)
     const outline = outlineOf(history, { fromMs: startedMs, untilMs: nowMs })
     const timesMs = mapValues(outline, occurrences => occurrences.map(({ atMs }) => atMs))
     const endState = endStateOf(history.until(stepsEndedMs))
     const endCounts = mapValues(endState, states => mapValues(states, ({ length }) => length))
-    this.#runs.push({ seed, timesMs, lastedMs: nowMs - startedMs, endCounts, probes, isComplete })
+    this.#runs.push({ seed, timesMs, lastedMs: nowMs - startedMs, endCounts, probes })
     const kept = { seed, history, components, startedMs, stepsEndedMs, outline }
     for (const [key, occurrences] of outline) {
       const examples = this.#examples.get(key) ?? []

@@ -10,7 +10,7 @@ import type { ControllerScope, ReconcileResult } from '../../../kubernetes/contr
 import { type ApiObject, controllerOf, objectKey } from '../../../kubernetes/object/index.js'
 import { type Attribution, type Flow, isFlow } from '../../../runtime/actor/index.js'
 import type { Client, Controller } from '../entry-point/index.js'
-import { type CompiledModule, copyPlainData, ModuleInstance, rules } from '../index.js'
+import { type CompiledModule, copyPlainData, ModuleInstance, rules, UserException } from '../index.js'
 import { ControllerClient, type ObjectName } from './client.js'
 import { isRecord, validateController } from './validate-exported-controller.js'
 
@@ -67,6 +67,8 @@ export class Reconciler {
   readonly #unsentCalls = new Set<ClientCall>()
   readonly #delayedAttributions = new WeakSet<Attribution>()
   #lastFailure: { readonly key: string; readonly message: string } | undefined
+  /** The first failure that was not an exception of the user's code. */
+  #brokenRule: string | undefined
 
   /** `watched` lists the resource of the controller's `for`, followed by the resources of its `owns`. */
   constructor(scope: ControllerScope, compiled: CompiledModule, watched: readonly Resource[]) {
@@ -88,6 +90,7 @@ export class Reconciler {
     })
     scope.ctx.onInspect(report => {
       if (this.#lastFailure !== undefined) report.failure = this.#lastFailure.message
+      if (this.#brokenRule !== undefined) report.brokenRule = this.#brokenRule
     })
   }
 
@@ -131,6 +134,7 @@ export class Reconciler {
       )
       this.#scope.ctx.log('reconcile failed', { key, detail: message })
       this.#lastFailure = { key, message }
+      if (!(error instanceof UserException)) this.#brokenRule ??= message
       return { blockedBy: message }
     }
   }

@@ -1,0 +1,35 @@
+// Drives a simulation that yields after each tick, and aborts it if one tick does not end.
+
+import { runWithin, timedOut } from './time-limit.js'
+
+/** A tick usually takes less than a millisecond. This leaves room for a large cluster on a busy machine. */
+const tickMsMax = 20_000
+/** Each slice starts a timer thread, and a caller can handle signals only between two slices. */
+const sliceMs = 100
+
+export class StuckSimulationError extends Error {
+  constructor(forMs: number) {
+    super(
+      `the simulation was stuck at one moment for ${forMs / 1000} s of real time: look for a loop or a regular expression that does not end in your code`
+    )
+  }
+}
+
+/** Runs ticks for a short time, and returns the last one's result. */
+export function runSlice<Y, R>(ticks: Iterator<Y, R, void>): IteratorResult<Y, R> {
+  const endMs = performance.now() + sliceMs
+  const last = runWithin(sliceMs + tickMsMax, () => {
+    let next = ticks.next()
+    while (next.done !== true && performance.now() < endMs) next = ticks.next()
+    return next
+  })
+  if (last === timedOut) throw new StuckSimulationError(tickMsMax)
+  return last
+}
+
+export function runToEnd<R>(ticks: Iterator<unknown, R, void>): R {
+  for (;;) {
+    const next = runSlice(ticks)
+    if (next.done === true) return next.value
+  }
+}
