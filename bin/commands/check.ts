@@ -1,8 +1,9 @@
 // `kabuki check` checks a recorded history from any source against the guarantees for its kind.
 
-import { createReadStream, existsSync, writeFileSync } from 'node:fs'
+import { createReadStream, existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
+import { writePrivateOutput } from '../../lib/runtime/platform/index.js'
 import { detectEncoding, formatCount } from '../../lib/runtime/std/index.js'
 import {
   buildStoreCheckInput,
@@ -50,7 +51,7 @@ export async function check(file: string, options: CheckOptions): Promise<void> 
   else write(formatText(decoded, verdict, shrunk))
   if (options.html !== undefined) {
     const { violations, unknown } = verdict
-    writeFileSync(
+    writePrivateOutput(
       options.html,
       renderViolationReport({ title: titleOf(file, decoded), violations, unknown, history: decoded.history })
     )

@@ -9,7 +9,7 @@ import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
 import { formatOtlp } from '../../lib/observability/history/otlp/index.js'
 import { componentsOf } from '../../lib/observability/history/story/index.js'
-import { replaceFile } from '../../lib/runtime/platform/index.js'
+import { openPrivateOutput, replaceFile } from '../../lib/runtime/platform/index.js'
 import { formatCount } from '../../lib/runtime/std/index.js'
 import { type ActorRecord, type HistoryRecord, TraceReader, type TraceRecord } from '../../lib/runtime/trace/index.js'
 import { httpGet } from '../http-get.js'
@@ -92,7 +92,7 @@ export async function downloadTrace(
 async function writeCompletely(file: string, text: Iterable<string> | AsyncIterable<string>): Promise<void> {
   const temporary = `${file}.part`
   try {
-    const output = fs.createWriteStream(temporary, { mode: 0o600 })
+    const output = fs.createWriteStream(temporary, { fd: openPrivateOutput(temporary) })
     await (file.endsWith('.gz') ? pipeline(text, createGzip(), output) : pipeline(text, output))
   } catch (error) {
     fs.rmSync(temporary, { force: true })

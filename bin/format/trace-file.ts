@@ -1,9 +1,10 @@
 // Writes a run or a recorded history to a trace file that the playground can open.
 // Records are streamed, so memory does not grow with the run. A file whose name ends in `.gz` is compressed.
 
-import { closeSync, openSync, writeSync } from 'node:fs'
+import { closeSync, writeFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
 import { ObjectRecorder } from '../../lib/observability/history/cluster/index.js'
+import { openPrivateOutput } from '../../lib/runtime/platform/index.js'
 import type { WorldObserver } from '../../lib/runtime/sim/index.js'
 import { formatTraceLine, type TraceHeader, type TraceRecord, traceVersion } from '../../lib/runtime/trace/index.js'
 
@@ -22,7 +23,7 @@ export class TraceFile {
   #text: string
 
   constructor(name: string, title: string) {
-    this.#file = openSync(name, 'w')
+    this.#file = openPrivateOutput(name)
     this.#isCompressed = name.endsWith('.gz')
     const head: TraceHeader = { what: 'trace', version: traceVersion, source: 'simulator', title, beganMs: 0 }
     this.#text = formatTraceLine(head)
@@ -42,7 +43,7 @@ export class TraceFile {
 
   // Concatenated gzip members form a valid gzip file.
   #flush(): void {
-    writeSync(this.#file, this.#isCompressed ? gzipSync(this.#text) : Buffer.from(this.#text))
+    writeFileSync(this.#file, this.#isCompressed ? gzipSync(this.#text) : this.#text)
     this.#text = ''
   }
 }

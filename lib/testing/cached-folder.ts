@@ -4,7 +4,7 @@
 import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { cacheFolder } from '../runtime/platform/index.js'
+import { cacheFolder, makeCacheFolder } from '../runtime/platform/index.js'
 
 /**
  * `key` is everything that the files depend on. `filesIn` gets the folder's path, and returns the text of each file by
@@ -19,7 +19,7 @@ export function ensureCachedFolder(
   const parent = cacheFolder()
   const folder = path.join(parent, `${name}-${digest}`)
   if (fs.existsSync(folder)) return folder
-  fs.mkdirSync(parent, { recursive: true })
+  makeCacheFolder()
   const tempFolder = fs.mkdtempSync(`${folder}-`)
   for (const [file, text] of Object.entries(filesIn(folder)))
     fs.writeFileSync(path.join(tempFolder, file), text, { mode: 0o755 })

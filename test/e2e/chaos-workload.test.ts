@@ -142,6 +142,7 @@ done`
           'chaos',
           'run',
           `${directory}/${index}.yaml`,
+          '--container-output',
           '--data-dir',
           cluster.dataDir,
           '--out',

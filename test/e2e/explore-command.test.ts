@@ -181,7 +181,9 @@ t.test('a replay reuses the cached baseline runs until the code of the operator 
   t.strictSame(outcomeOf(await replay()), [1, false, false])
   const cacheDir = join(folder, 'cache/kabuki/explore')
   t.strictSame(
-    readdirSync(cacheDir).map(name => statSync(join(cacheDir, name)).mode & 0o777),
+    readdirSync(cacheDir)
+      .filter(name => name !== '.gitignore')
+      .map(name => statSync(join(cacheDir, name)).mode & 0o777),
     [0o600]
   )
   t.strictSame(outcomeOf(await replay()), [1, true, false])

@@ -99,7 +99,7 @@ t.test('no answer, trace or export has the value of a Secret', { timeout: 200_00
     return readFileSync(join(cluster.dataDir, name), 'utf8')
   }
 
-  // The dashboard starts with the first trace. It must know the Secrets from before and after that.
+  // The dashboard starts with the first trace. It reads the objects from before that in another way.
   for (const [name, use] of Object.entries(uses)) await fail(`before-${name}`, use)
   await cluster.advance(15_000)
   const outputs = new Map([['the first trace', await save('first.trace')]])
@@ -120,7 +120,10 @@ t.test('no answer, trace or export has the value of a Secret', { timeout: 200_00
     )
   t.ok(JSON.stringify(events).includes(marks.get('before-command')), 'the API shows the value, as upstream does')
   t.ok(outputs.get('the answer for before-command').includes('--requirepass $(PW)'), 'the answer quotes the spec')
-  t.ok(outputs.get('the last trace').includes('--requirepass <secret>'), 'the trace keeps the rest of a message')
+  t.ok(
+    outputs.get('the last trace').includes('Error: (not shown): executable file not found'),
+    'the trace keeps the kind of error'
+  )
 
   const leaks = [...outputs].flatMap(([where, text]) =>
     text

@@ -41,17 +41,21 @@ spec:
     - name: main
       image: busybox
       envFrom: [{ secretRef: { name: login } }]
-      env: [{ name: COPY, value: other }, { name: COPY, value: sesame }]
+      env: [{ name: COPY, value: other }, { name: COPY, value: last }]
       command: [sh, -c, 'trap "sleep 1; echo last words; exit" TERM; echo "opened with $WORD"; touch /tmp/up; sleep 999 & wait']
       readinessProbe: { exec: { command: [cat, /tmp/up] }, periodSeconds: 1 }
 `
 
 t.test(
-  'a failure leaves the logs of a deleted pod without its Secret, and --keep leaves the cluster',
+  'with --container-output a failure leaves the logs of a deleted pod, and --keep leaves the cluster',
   { timeout: 600_000 },
   async t => {
     const folder = t.testdir({ 'run.yaml': experiment })
-    const { stdout, stderr } = kabuki(folder, ['chaos', 'run', 'run.yaml', '--keep', '-o', 'json'], { input: database })
+    const { stdout, stderr } = kabuki(
+      folder,
+      ['chaos', 'run', 'run.yaml', '--keep', '--container-output', '-o', 'json'],
+      { input: database }
+    )
     const [, dataDir] = /kabuki down --data-dir ['"]?(.*?)['"]?$/m.exec(stderr)
     const client = new Client(join(dataDir, 'kubeconfig'))
     try {
@@ -72,7 +76,7 @@ t.test(
     await until('its data is gone', async () => !existsSync(dataDir))
     const files = join(folder, JSON.parse(stdout).files)
     const names = listRecursively(files)
-      .filter(name => name.includes('.'))
+      .filter(name => name.includes('.') && name !== '.gitignore')
       .sort()
     t.match(
       names.join(' '),
@@ -81,9 +85,9 @@ t.test(
     const texts = names.map(name =>
       String((name.endsWith('.gz') ? gunzipSync : String)(readFileSync(join(files, name))))
     )
-    t.match(texts, [/Z opened with <secret>\n$/, /Z last words\n$/, /Normal Killing default Pod\/db/, /"what":"fault"/])
+    t.match(texts, [/Z opened with sesame\n$/, /Z last words\n$/, /Normal Killing default Pod\/db/, /"what":"fault"/])
     t.ok(new TraceReader().parseChunk(texts[4]).some(({ key }) => key === 'pods/default/db'))
-    t.notOk(texts.some(text => text.includes('sesame') || text.includes(btoa('sesame'))))
+    t.notOk(texts.slice(2).some(text => text.includes('sesame') || text.includes(btoa('sesame'))))
     for (const name of names) assertMode(t, join(files, name), 0o600)
   }
 )

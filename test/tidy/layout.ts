@@ -241,7 +241,12 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/kubernetes/controllers': { imports: [...component, 'lib/kubernetes/scheduler'] },
   // The kubelet uses the scheduler's checks to admit pods.
   'lib/kubernetes/kubelet': {
-    imports: [...component, 'lib/runtime/protobuf', ...of('kubernetes', 'yaml scheduler container-environment')],
+    imports: [
+      'lib/runtime/trace',
+      ...component,
+      'lib/runtime/protobuf',
+      ...of('kubernetes', 'yaml scheduler container-environment')
+    ],
     parts: [
       ...[
         'sandbox-and-container-config',
@@ -460,7 +465,12 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
   'lib/tools/chaos/probe': {
-    imports: [...base, 'lib/io/dns', ...of('kubernetes', 'container-environment kinds network proxy')],
+    imports: [
+      'lib/runtime/trace',
+      ...base,
+      'lib/io/dns',
+      ...of('kubernetes', 'container-environment kinds network proxy')
+    ],
     types: ['lib/io/sockets', 'lib/kubernetes/kubelet']
   },
   'lib/tools/chaos/clients': { imports: ['lib/runtime/actor'], types: ['lib/io/http'] },
@@ -475,6 +485,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/tools/chaos/experiment': {
     imports: [
+      'lib/runtime/trace',
       'lib/observability/history/why',
       'lib/kubernetes/container-environment',
       'lib/tools/chaos/diagnosis',
@@ -488,7 +499,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/tools/findings',
       'lib/kubernetes/topology'
     ],
-    types: [...of('runtime', 'actor trace'), 'lib/kubernetes/kinds']
+    types: ['lib/runtime/actor', 'lib/kubernetes/kinds']
   },
   'lib/tools/study': {
     imports: [
@@ -506,6 +517,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/tools/chaos/scenarios': {
     imports: [
+      'lib/runtime/trace',
       'lib/kubernetes/container-environment',
       'lib/runtime/std',
       ...of('kubernetes', 'object yaml names network'),
@@ -514,7 +526,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/tools/manifests',
       'lib/tools/findings'
     ],
-    types: ['lib/runtime/trace', 'lib/kubernetes/kinds']
+    types: ['lib/kubernetes/kinds']
   },
 
   'lib/tools/user-actors/entry-point': { imports: base },

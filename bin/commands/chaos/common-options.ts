@@ -10,6 +10,7 @@ export interface CommonOptions extends CommandOptions, AcceptFlags {
   readonly seed?: number
   readonly out?: string
   readonly keep?: boolean
+  readonly containerOutput?: boolean
 }
 
 export const outFolderOf = ({ out, dataDir }: CommonOptions): string => out ?? path.join(dataDir, 'chaos')

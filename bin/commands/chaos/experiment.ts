@@ -1,9 +1,9 @@
 // `kabuki chaos run FILE` runs an experiment on threads or in the simulator. Exit codes: 0 passed, 1 failed, 2 no
 // verdict.
 
-import { writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import { loadSimulatedExperiment } from '../../../lib/hosts/simulator/node/index.js'
+import { writePrivateOutput } from '../../../lib/runtime/platform/index.js'
 import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
 import {
   type Experiment,
@@ -13,7 +13,6 @@ import {
   type JudgedReport,
   type JudgeOptions,
   judgeExperiment,
-  manifestsOf,
   rejectCommands,
   rejectedReport,
   rejectHostAccess,
@@ -112,9 +111,9 @@ function printReport(report: JudgedReport, { output, junit, html }: ExperimentOp
   if (hasText) write(`${reportLines(report, reportWidth).join('\n')}\n`)
   try {
     if (junit !== undefined && path.resolve(junit) !== path.resolve(report.file))
-      writeFileSync(junit, formatJunitReport(report))
+      writePrivateOutput(junit, formatJunitReport(report))
     if (html !== undefined && path.resolve(html) !== path.resolve(report.file))
-      writeFileSync(
+      writePrivateOutput(
         html,
         renderHtmlReport({ title: report.question || report.file, judgement: report, runs: [report] })
       )
@@ -127,7 +126,7 @@ function printReport(report: JudgedReport, { output, junit, html }: ExperimentOp
 function truncateOutput(output: string, file: string): void {
   if (path.resolve(output) === path.resolve(file))
     throw new ExperimentError(`${output} is the experiment file itself: choose another output file`)
-  writeFileSync(output, '')
+  writePrivateOutput(output, '')
 }
 
 async function executeInSimulator(
@@ -153,13 +152,13 @@ async function executeInSimulator(
     context
   )
   if (report.result === 'passed' || context.signal.aborted) return report
-  const saved = recording.save(context.folder, title, manifestsOf(experiment), report)
+  const saved = recording.save(context.folder, title, report)
   return { ...report, ...saved, warnings: [...report.warnings, ...saved.warnings] }
 }
 
 async function executeOnThreads(
   experiment: Experiment,
-  { dataDir, trace, allowHostAccess, keep }: ExperimentOptions,
+  { dataDir, trace, allowHostAccess, keep, containerOutput }: ExperimentOptions,
   context: RunContext
 ): Promise<JudgedReport> {
   const { seed, signal } = context
@@ -176,6 +175,7 @@ async function executeOnThreads(
     const report = await runAndJudge(experiment, target, {
       ...context,
       ...controls,
+      showsContainerOutput: containerOutput,
       directory: path.dirname(experiment.file)
     })
     if (trace === undefined) return report

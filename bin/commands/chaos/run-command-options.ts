@@ -175,8 +175,12 @@ export const define = (command: Command): void =>
     .addOption(writeAcceptOption())
     .option(
       '--out <directory>',
-      'where a failure leaves its logs, events, history and trace; default: .kabuki/chaos',
+      'where a failure leaves its events, history and trace; default: .kabuki/chaos',
       parseFilePath
+    )
+    .option(
+      '--container-output',
+      'quote what containers print, and save their logs after a failure; this can reveal Secrets'
     )
     .option(
       '--history <directory>',

@@ -1,8 +1,8 @@
 // `kabuki chaos run` injects random faults for a while, and checks the API's guarantees at the same time.
 
-import { mkdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import { warningLine } from '../../../lib/faults/index.js'
+import { makeStateFolder, writePrivateOutput } from '../../../lib/runtime/platform/index.js'
 import { formatCount, formatDuration } from '../../../lib/runtime/std/index.js'
 import { formatProbeReport } from '../../../lib/tools/chaos/probe/index.js'
 import { type ChaosRound, type LiveProbe, LiveRun, observeRun } from '../../../lib/tools/chaos/runner/index.js'
@@ -69,18 +69,22 @@ export async function chaosRun(options: ChaosRunOptions): Promise<void> {
       printError(error)
     }
   })
-  const judgement = await observeRun(target, async ({ findDisturbance, save }) => {
-    await run.run(findDisturbance).finally(() => progress.end())
-    const judged = judge(
-      violationFindings(run.violations, replayCommand({ '--seed': String(seed) })),
-      acceptedIds,
-      run.undecidedReason !== undefined
-    )
-    if (judged.result !== 'failed' && run.excused.length === 0) return judged
-    const folder = path.resolve(outFolderOf(options), `seed-${seed}`)
-    for (const warning of await save(folder)) printError(warning)
-    return { ...judged, debugFiles: folder }
-  }).finally(() => keepOrStop(target, signal))
+  const judgement = await observeRun(
+    target,
+    { showsContainerOutput: options.containerOutput },
+    async ({ findDisturbance, save }) => {
+      await run.run(findDisturbance).finally(() => progress.end())
+      const judged = judge(
+        violationFindings(run.violations, replayCommand({ '--seed': String(seed) })),
+        acceptedIds,
+        run.undecidedReason !== undefined
+      )
+      if (judged.result !== 'failed' && run.excused.length === 0) return judged
+      const folder = path.resolve(outFolderOf(options), `seed-${seed}`)
+      for (const warning of await save(folder)) printError(warning)
+      return { ...judged, debugFiles: folder }
+    }
+  ).finally(() => keepOrStop(target, signal))
   writeAcceptedIds(options, judgement)
   const head = `seed ${seed}: ${formatCount(run.rounds, 'round')} in ${elapsed()}`
   const lines = [
@@ -105,12 +109,12 @@ function writeHistory(
   const violations = [...run.violations, ...run.excused]
   if (requestedDirectory === undefined && violations.length === 0) return []
   const directory = path.resolve(requestedDirectory ?? outFolderOf(options))
-  mkdirSync(directory, { recursive: true, mode: 0o700 })
+  makeStateFolder(directory)
   const file = path.join(directory, `seed-${seed}`)
   const about = `kabuki chaos run, seed ${seed}`
-  writeFileSync(`${file}.jsonl`, [...encodeApiHistory(recorder, { about, quiet: isSettled }), ''].join('\n'))
+  writePrivateOutput(`${file}.jsonl`, [...encodeApiHistory(recorder, { about, quiet: isSettled }), ''].join('\n'))
   if (violations.length === 0) return [`${file}.jsonl`]
-  writeFileSync(`${file}.html`, renderViolationReport({ title: about, violations, history: recorder }))
+  writePrivateOutput(`${file}.html`, renderViolationReport({ title: about, violations, history: recorder }))
   writeTrace(`${file}.trace`, about, historyRecords(recorder, violations))
   return [`${file}.jsonl`, `${file}.html`, `${file}.trace`]
 }

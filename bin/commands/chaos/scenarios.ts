@@ -1,10 +1,11 @@
 // `kabuki chaos run MANIFESTS` runs the standard scenarios. Exit codes: 0 passed, 1 failed, 2 no verdict.
 
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import * as path from 'node:path'
 import { resolveImage } from '../../../lib/containers/images/index.js'
 import { loadSimulatorHost } from '../../../lib/hosts/simulator/node/index.js'
 import { quoteShellArg } from '../../../lib/hosts/threads/index.js'
+import { makeStateFolder, writePrivateOutput } from '../../../lib/runtime/platform/index.js'
 import { formatCount, formatDuration } from '../../../lib/runtime/std/index.js'
 import { seedDefault } from '../../../lib/tools/chaos/experiment/index.js'
 import { loadWorkload, readApplication, runScenarios, traceFileIn } from '../../../lib/tools/chaos/runner/index.js'
@@ -98,7 +99,7 @@ function prepareOutputs(sources: readonly string[], { html, junit, save, workloa
   for (const output of [html ?? [], junit ?? []].flat()) {
     if ([...sources, workload ?? []].flat().some(input => path.resolve(input) === path.resolve(output)))
       throw new Error(`${output} is an input of this run: choose another output file`)
-    writeFileSync(output, '')
+    writePrivateOutput(output, '')
   }
 }
 
@@ -182,6 +183,7 @@ async function execute(
       out: outFolderOf(options)
     },
     triesPatches: options.patches ?? (settings.runtime !== 'runc' && settings.workload === undefined),
+    showsContainerOutput: options.containerOutput,
     signal: interruption,
     startSimulator: () => loadSimulatorHost().then(({ SimulatorHost }) => new SimulatorHost(interruption, jobs)),
     watchOf: (folder, atMs) =>
@@ -205,8 +207,10 @@ function printReport(title: string, report: ScenariosReport, options: ScenarioOp
   if (output === 'json')
     writeData(`${JSON.stringify(report, (key, value) => (key === 'timeline' ? undefined : value), 2)}\n`)
   else if (hasStarted) write(format(verbose))
-  if (junit !== undefined) writeFileSync(junit, formatScenariosJunit(title, report))
-  if (html !== undefined) writeFileSync(html, scenariosHtml(title, report))
+  if (junit !== undefined) writePrivateOutput(junit, formatScenariosJunit(title, report))
+  if (html !== undefined) writePrivateOutput(html, scenariosHtml(title, report))
   const folder = report.files ?? (hasStarted && report.result !== 'passed' ? outFolderOf(options) : undefined)
-  if (folder !== undefined) writePrivateFile(path.join(folder, 'report.txt'), format(true))
+  if (folder === undefined) return
+  makeStateFolder(folder)
+  writePrivateFile(path.join(folder, 'report.txt'), format(true))
 }

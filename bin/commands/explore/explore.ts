@@ -1,8 +1,7 @@
 // `kabuki explore` finds bugs in an operator by injecting faults. Exit codes: 0 passed, 1 findings, 2 no verdict.
 
-import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { cacheFolder } from '../../../lib/runtime/platform/index.js'
+import { cacheFolder, writePrivateOutput } from '../../../lib/runtime/platform/index.js'
 import { definedFieldsOf } from '../../../lib/runtime/std/index.js'
 import { tuneForSustainedLoad } from '../../../lib/runtime/threads/index.js'
 import {
@@ -95,7 +94,7 @@ function printReport(report: Report, { output, showUnused = false }: ExploreFlag
   if (report.error !== undefined) writeError(`${formatReportText(report)}\n`)
   else if (output === 'text') write(`${formatReportText(report, { listsUnused: showUnused })}\n`)
   try {
-    if (junit !== undefined) writeFileSync(junit, formatJunitReport(report))
+    if (junit !== undefined) writePrivateOutput(junit, formatJunitReport(report))
   } catch (error) {
     printError(error)
     process.exitCode = exitCodeOf('error')

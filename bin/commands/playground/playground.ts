@@ -83,7 +83,7 @@ async function publish(
 ): Promise<void> {
   const print = (data: object, text: string): void => (options.output === 'json' ? writeJson(data) : write(`${text}\n`))
   if (options.out !== undefined) {
-    writeSite(site, options.out)
+    await writeSite(site, options.out)
     const directory = path.resolve(options.out)
     return print(
       { directory, place: urlSuffix },

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { constants, createBrotliCompress, createGzip } from 'node:zlib'
 import { servedRunFile } from '../../../lib/tools/dashboard/playground/index.js'
 import { compiledModuleName } from '../../../lib/tools/user-actors/index.js'
+import { copyRedactedTrace } from './site-trace.js'
 
 export type SiteFile = { readonly file: string } | { readonly text: string }
 
@@ -78,7 +79,7 @@ export function playgroundSite(trace?: string): ReadonlyMap<string, SiteFile> {
 }
 
 /** The directory must be new, empty, or an earlier output of this function. */
-export function writeSite(site: ReadonlyMap<string, SiteFile>, directory: string): void {
+export async function writeSite(site: ReadonlyMap<string, SiteFile>, directory: string): Promise<void> {
   fs.mkdirSync(directory, { recursive: true })
   const existing = fs.readdirSync(directory)
   const other = existing.find(name => !isPlaygroundFile(name) && name !== index && name !== traceName)
@@ -88,6 +89,7 @@ export function writeSite(site: ReadonlyMap<string, SiteFile>, directory: string
   for (const [name, content] of site) {
     const target = path.join(directory, name)
     if ('text' in content) fs.writeFileSync(target, content.text)
+    else if (name === traceName) await copyRedactedTrace(content.file, target)
     else fs.copyFileSync(content.file, target)
   }
 }

@@ -17,6 +17,7 @@ import {
 } from '../../../lib/tools/chaos/experiment/index.js'
 import { readStudyFile } from '../../../lib/tools/chaos/runner/index.js'
 import type { ServedRun } from '../../../lib/tools/dashboard/playground/index.js'
+import { holdsSecrets } from '../../../lib/tools/study/index.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { Progress } from '../../progress.js'
 import { createReader } from '../chaos/common-options.js'
@@ -29,9 +30,17 @@ interface RecordedRun {
   readonly atMs: number
 }
 
+/** To simulate a run, a browser needs the whole experiment. */
+const secretsObstacle = 'A site must not publish the Secrets of this experiment'
+
 export async function prepareRun(
   file: string,
-  options: { readonly seed?: number; readonly variant?: number; readonly without?: readonly string[] }
+  options: {
+    readonly seed?: number
+    readonly variant?: number
+    readonly without?: readonly string[]
+    readonly out?: string
+  }
 ): Promise<ServedRun | RecordedRun> {
   const { variants } = readStudyFile(file, createReader({}))
   const { variant: number = variants.length === 1 ? 1 : 0 } = options
@@ -47,23 +56,23 @@ export async function prepareRun(
   const variantName = variants.length > 1 ? [`variant ${number}`] : []
   const omissions = without.map(step => `without ${step}`)
   const name = [path.basename(file), ...variantName, ...omissions, `seed ${seed}`].join(', ')
-  const obstacle = findBrowserObstacle(experiment)
   const { source, assignments } = variant
+  const obstacle = options.out !== undefined && holdsSecrets(source) ? secretsObstacle : findBrowserObstacle(experiment)
   if (obstacle === undefined) return { name, variant: { source, assignments, without }, seed }
   const progress = new Progress()
-  progress.notice(`A browser cannot simulate ${obstacle}, so you can watch this run but not act in it.`)
+  progress.notice(`${obstacle}, so you can watch this run but not act in it.`)
   return recordRun(experiment, name, seed, progress)
 }
 
 function findBrowserObstacle(experiment: Experiment): string | undefined {
   const { kubernetesVersion = defaultVersion } = experiment.cluster ?? {}
-  if (experiment.controllers.length > 0) return 'your controllers'
-  if (kubernetesVersion !== defaultVersion) return `Kubernetes ${kubernetesVersion}`
+  if (experiment.controllers.length > 0) return 'A browser cannot simulate your controllers'
+  if (kubernetesVersion !== defaultVersion) return `A browser cannot simulate Kubernetes ${kubernetesVersion}`
   try {
     rejectUnsimulatedOptions(experiment, 'browser')
     return undefined
   } catch (error) {
-    if (error instanceof ExperimentError) return 'all options of this cluster'
+    if (error instanceof ExperimentError) return 'A browser cannot simulate all options of this cluster'
     throw error
   }
 }

@@ -1,7 +1,7 @@
 // Writes the report of `kabuki sim --junit`. Each seed is a test case, and each one that does not pass has the command
 // that repeats it.
 
-import { writeFileSync } from 'node:fs'
+import { writePrivateOutput } from '../../../lib/runtime/platform/index.js'
 import { formatJunitXml, type TestCase } from '../../../lib/tools/findings/index.js'
 import { type BatchResult, formatRareEvent, type SearchResult } from '../../../lib/tools/sim-command/search/index.js'
 import type { RunVerdict, SimCase } from '../../../lib/tools/sim-command/workloads/index.js'
@@ -24,7 +24,7 @@ export async function withJunit(file: string | undefined, search: () => Promise<
   emptyJunitFile(file)
   const outcome = await search().catch(error => {
     const attributes = { classname: 'sim', name: 'the simulation runs' }
-    writeFileSync(
+    writePrivateOutput(
       file,
       formatJunitXml('kabuki sim', 0, [{ attributes, result: 'error', message: describeError(error) }])
     )
@@ -38,7 +38,7 @@ export async function withJunit(file: string | undefined, search: () => Promise<
       result: 'error',
       message: undecided
     })
-  writeFileSync(file, formatJunitXml('kabuki sim', outcome.searchResult.tookMs, cases))
+  writePrivateOutput(file, formatJunitXml('kabuki sim', outcome.searchResult.tookMs, cases))
 }
 
 function casesOf(

@@ -4,8 +4,8 @@
 // A failed check is a result, so the exit code is 0 unless a run had no verdict, the file is invalid or an output
 // could not be written, which give 2.
 
-import { writeFileSync } from 'node:fs'
 import * as path from 'node:path'
+import { writePrivateOutput } from '../../../lib/runtime/platform/index.js'
 import { formatDuration } from '../../../lib/runtime/std/index.js'
 import { ExperimentError } from '../../../lib/tools/chaos/experiment/index.js'
 import { readStudyFile } from '../../../lib/tools/chaos/runner/index.js'
@@ -133,7 +133,7 @@ async function runStudy(
 function clearPage(page: string, { variants }: Study): void {
   if (variants.some(({ source }) => path.resolve(page) === path.resolve(source.file)))
     throw new Error(`${page} is the study itself: choose another file`)
-  writeFileSync(page, '')
+  writePrivateOutput(page, '')
 }
 
 /** Each seed runs in every variant before the next one does, so that an interrupted study can still be compared. */

@@ -1,9 +1,10 @@
 // Runs a study on threads, each run in a new cluster. Such a run cannot be repeated, so its trace is kept
 // for as long as the run is an extreme, or the first with a kind of failure or of change.
 
-import { mkdirSync, mkdtempSync, rmdirSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmdirSync, rmSync } from 'node:fs'
 import * as path from 'node:path'
 import { quoteShellArg } from '../../../lib/hosts/threads/index.js'
+import { ignoreFolder, makeStateFolder } from '../../../lib/runtime/platform/index.js'
 import type { StartOptions } from '../../../lib/testing/index.js'
 import { experimentName, rejectHostAccess } from '../../../lib/tools/chaos/experiment/index.js'
 import { controlsOf, runOnThreads, type TargetCluster } from '../../../lib/tools/chaos/runner/index.js'
@@ -52,7 +53,7 @@ export async function createThreadsHost(
 
 /** Each start of a study gets a new folder, so that it never replaces the traces of another. */
 function createTraceFolder(parent: string, name: string): string {
-  mkdirSync(parent, { recursive: true, mode: 0o700 })
+  makeStateFolder(parent)
   return mkdtempSync(path.join(parent, `${name}-`))
 }
 
@@ -119,6 +120,7 @@ class ThreadsHost implements StudyHost {
     if (!notable.has(run.seed)) return
     try {
       const { page } = (await target.call({ method: 'page', params: {} })) as { page: string }
+      ignoreFolder(this.#folder)
       await downloadTrace(page, this.#fileOf(variant.number, run.seed), 0)
       saved.add(run.seed)
     } catch (error) {

@@ -4,6 +4,7 @@
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
+import { writePrivateOutput } from '../../../lib/runtime/platform/index.js'
 import { toPrintable } from '../../../lib/runtime/std/index.js'
 import { reportLines, type StudyReport } from '../../../lib/tools/study/index.js'
 import { withNpxPrefix } from '../../npx-prefix.js'
@@ -28,7 +29,7 @@ export async function writeResults(report: StudyReport, options: OutputOptions):
 }
 
 async function writePage(report: StudyReport, file: string): Promise<void> {
-  writeFileSync(file, (await loadFormats()).renderStudyPage(report))
+  writePrivateOutput(file, (await loadFormats()).renderStudyPage(report))
 }
 
 async function formatResults(report: StudyReport, output: OutputOptions['output']): Promise<string> {

@@ -5,7 +5,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { AddedController } from '../../kubernetes/topology/index.js'
-import { needsSync, replaceFile } from '../../runtime/platform/index.js'
+import { makeStateFolder, needsSync, replaceFile } from '../../runtime/platform/index.js'
 
 const folderIn = (dataDir: string): string => path.join(dataDir, 'controllers')
 const fileOf = (dataDir: string, name: string, extension: 'json' | 'mjs'): string =>
@@ -40,7 +40,7 @@ export function writeAddedController(
     fs.writeFileSync(`${file}.tmp`, text, { mode: 0o600, flush: needsSync(file) })
     replaceFile(`${file}.tmp`, file)
   }
-  fs.mkdirSync(folderIn(dataDir), { recursive: true, mode: 0o700 })
+  makeStateFolder(folderIn(dataDir))
   write(fileOf(dataDir, name, 'mjs'), module)
   write(fileOf(dataDir, name, 'json'), `${JSON.stringify({ watched }, null, 2)}\n`)
 }

@@ -17,7 +17,13 @@ import {
 } from '../../io/control/node/index.js'
 import { hasOwnNetwork } from '../../io/network/index.js'
 import type { NodeChanges } from '../../kubernetes/topology/index.js'
-import { needsAccessList, needsSync, replaceFile, restrictToOwner } from '../../runtime/platform/index.js'
+import {
+  ignoreStateFolder,
+  needsAccessList,
+  needsSync,
+  replaceFile,
+  restrictToOwner
+} from '../../runtime/platform/index.js'
 import { removeScratch, unlockDirectories } from '../../runtime/threads/index.js'
 import { dataDirDefault, kabukiCommand } from './format-shell-command.js'
 import { withProcessLock } from './socket-lock.js'
@@ -60,7 +66,15 @@ export interface ClusterFacts {
 const metadataFile = 'cluster.json'
 /** What kabuki creates before the metadata file. */
 const earlyEntry =
-  /^(explore|logs|pki|disks|kubeconfig|control\.sock|addresses\.json|\.probe-\d+|(scheduler|controller-manager)\.conf|(\w+\.json|kubeconfig\.\d+)\.tmp)$/
+  /^(\.gitignore|explore|logs|pki|disks|kubeconfig|control\.sock|addresses\.json|\.probe-\d+|(scheduler|controller-manager)\.conf|(\w+\.json|kubeconfig\.\d+)\.tmp)$/
+/** What kabuki keeps in the directory. */
+const ownEntries = [
+  ...['disks', 'marks', 'logs', 'pki', 'kubeconfigs', 'scratch.tmp', 'control.sock', 'janitor.lock', 'owners.jsonl'],
+  ...['kubeconfig', 'kubeconfig.*.tmp', 'scheduler.conf', 'controller-manager.conf'],
+  ...[metadataFile, 'addresses.json', 'programs.json']
+]
+/** These ignore themselves, because a project may have folders with the same names. */
+const ownFolders = ['chaos', 'controllers', 'explore', 'study']
 const writableByAll = 0o002
 const sticky = 0o1000
 const probeTimeoutMs = 2_000
@@ -98,6 +112,7 @@ async function withDirectory<V>(dataDir: string, action: () => Promise<V>): Prom
     await checkNotRunning(dataDir)
     checkFreeSpace(dataDir)
     if (!needsAccessList(dataDir)) checkFileModes(dataDir)
+    ignoreInGit(dataDir)
     return action()
   })
 }
@@ -155,6 +170,18 @@ function checkFileModes(dataDir: string): void {
   const reason = restrictToOwner(probe)
   fs.unlinkSync(probe)
   if (reason !== undefined) throw unprotectedKeysError(dataDir, reason)
+}
+
+/** A shared directory such as /tmp may have the `.gitignore` of another user. */
+function ignoreInGit(dataDir: string): void {
+  try {
+    ignoreStateFolder(dataDir, ownEntries, readFacts(dataDir) === undefined ? [] : ownFolders)
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    throw new Error(
+      `git could add the cluster's keys, because ${path.join(dataDir, '.gitignore')} cannot be written (${code}): choose another directory with --data-dir, or use --ephemeral`
+    )
+  }
 }
 
 const unprotectedKeysError = (dataDir: string, reason: string): Error =>

@@ -1,8 +1,8 @@
 // Formats commands that users paste into a shell.
 
-import { quoteForShell } from '../../runtime/platform/index.js'
+import { quoteForShell, stateFolderName } from '../../runtime/platform/index.js'
 
-export const dataDirDefault = './.kabuki'
+export const dataDirDefault = `./${stateFolderName}`
 
 /** Quotes text, if needed, so that the user's shell reads it as a single argument. */
 export const quoteShellArg = (text: string): string => quoteForShell(text)

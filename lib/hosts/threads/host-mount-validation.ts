@@ -8,7 +8,7 @@ import * as path from 'node:path'
 import { controlSocketPath, isControlFolder } from '../../io/control/node/index.js'
 import type { HostMount } from '../../kubernetes/kubelet/index.js'
 import type { ClusterConfig } from '../../kubernetes/topology/index.js'
-import { cacheFolder } from '../../runtime/platform/index.js'
+import { cacheFolder, makeCacheFolder } from '../../runtime/platform/index.js'
 import { isWithin } from '../../runtime/std/index.js'
 import { dataDirDefault } from './format-shell-command.js'
 
@@ -57,7 +57,7 @@ export function checkMounts({ mounts: texts, runtime }: MountOptions, dataDir: s
 export function grantMounts(options: MountOptions, dataDir: string): readonly HostMount[] {
   const mounts = checkMounts(options, dataDir)
   // The cache folder must exist before it can be hidden by a mount.
-  fs.mkdirSync(cacheFolder(), { recursive: true, mode: 0o700 })
+  makeCacheFolder()
   const socketFolder = path.dirname(controlSocketPath(dataDir))
   // Also hide the default data directories. A project often contains one from another cluster, while its tests use
   // temporary ones.

@@ -107,7 +107,7 @@ function readClaim(file: string): Octets | undefined {
 
 function writeClaim(file: string, octets: Octets): void {
   fs.mkdirSync(path.dirname(file), { recursive: true })
-  fs.writeFileSync(`${file}.new`, `${JSON.stringify(octets)}\n`)
+  fs.writeFileSync(`${file}.new`, `${JSON.stringify(octets)}\n`, { mode: 0o600 })
   replaceFile(`${file}.new`, file)
 }
 

@@ -4,6 +4,7 @@
 // The output of a container is never recorded, because it may contain a Secret.
 
 import { type Attribution, type Cause, machineOf, unattributed } from '../../runtime/actor/index.js'
+import { concealOutput, hide } from '../../runtime/trace/index.js'
 import { type Hold, lastChangeOf } from '../client/index.js'
 import type { Container, Pod, PodStatus, Probe } from '../kinds/index.js'
 import { findCondition, historyNameOf, isBeingDeleted, parseTime } from '../object/index.js'
@@ -291,7 +292,7 @@ function describeProbeFailure({ ports = [] }: Container, probe: Probe, { result,
   const port = (probe.httpGet ?? probe.tcpSocket)?.port
   const isUnknownName = typeof port === 'string' && result === 'error' && !ports.some(({ name }) => name === port)
   if (isUnknownName) return `the container has no port named ${port}`
-  if (exec === undefined) return output.slice(0, detailLengthMax)
+  if (exec === undefined) return concealOutput(output, hide).slice(0, detailLengthMax)
   if (result === 'error') return 'its command could not be run'
   return output.startsWith('command timed out: ')
     ? `its command took longer than timeoutSeconds (${timeoutSeconds})`

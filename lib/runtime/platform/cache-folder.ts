@@ -4,6 +4,7 @@ import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import { isWindows } from './operating-system.js'
+import { ignoreFolder } from './state-folders.js'
 
 /** Returns undefined for a user who has neither HOME nor an entry in the password database, as in many containers. */
 export function homeFolder(env: NodeJS.ProcessEnv = process.env): string | undefined {
@@ -22,6 +23,14 @@ export function cacheFolder(env: NodeJS.ProcessEnv = process.env): string {
   if (!base || !fs.existsSync(base)) return temporaryCacheFolder()
   const folder = path.resolve(base, below)
   return canCreateFilesIn(folder) ? folder : temporaryCacheFolder()
+}
+
+/** Creates the cache folder, and returns it. In CI, it is often within the project. */
+export function makeCacheFolder(): string {
+  const folder = cacheFolder()
+  fs.mkdirSync(folder, { recursive: true, mode: 0o700 })
+  ignoreFolder(folder)
+  return folder
 }
 
 function canCreateFilesIn(folder: string): boolean {

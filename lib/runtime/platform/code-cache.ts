@@ -5,7 +5,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { Script } from 'node:vm'
 import { threadId } from 'node:worker_threads'
-import { cacheFolder } from './cache-folder.js'
+import { cacheFolder, makeCacheFolder } from './cache-folder.js'
 import { isWindows } from './operating-system.js'
 
 /** One version of kabuki on one version of Node needs about a dozen files, of about 1 MB each. */
@@ -35,6 +35,7 @@ export function saveCodeCache(name: string, script: Script, isRejected: boolean)
   inFolder(folder => {
     const file = path.join(folder, name)
     if (!isRejected && fs.existsSync(file)) return
+    makeCacheFolder()
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 })
     removeOldest(folder)
     const part = `${file}.${process.pid}-${threadId}`

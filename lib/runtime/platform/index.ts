@@ -1,7 +1,7 @@
 // Hides the differences between Linux, macOS and Windows. No other code tests `process.platform`.
 
 export { busyDetectionWarning, isProgramBusy } from './busy-processes.js'
-export { cacheFolder, homeFolder } from './cache-folder.js'
+export { cacheFolder, homeFolder, makeCacheFolder } from './cache-folder.js'
 export { type DiskEntry, DiskNames, type FileNameRules, fileNameRulesOf, isAllowedFileName } from './file-names.js'
 export { fileKeyOf, isOwnFile, unixModeOf } from './file-stats.js'
 export { needsSync, skipSyncsIn, syncPath, syncPathBlocking } from './file-syncs.js'
@@ -22,7 +22,13 @@ export { detectOverload, hasSpareCores, watchForOverload } from './machine-load.
 export { browserCommand, openBrowser } from './open-browser.js'
 export { hasLinuxKernel } from './operating-system.js'
 export { wouldShadowListener } from './port-shadowing.js'
-export { hasFileModes, makePrivateTempFolder, needsAccessList, restrictToOwner } from './private-files.js'
+export {
+  makePrivateTempFolder,
+  needsAccessList,
+  openPrivateOutput,
+  restrictToOwner,
+  writePrivateOutput
+} from './private-files.js'
 export {
   createProcessGuard,
   type ProcessExit,
@@ -42,6 +48,7 @@ export {
 } from './program-lookup.js'
 export { replaceFile } from './replace-file.js'
 export { hasSignals, stopSignals, survivesParent } from './signals.js'
+export { ignoreEntries, ignoreFolder, ignoreStateFolder, makeStateFolder, stateFolderName } from './state-folders.js'
 export { needsLinuxMessage, requireUnix } from './unsupported-features.js'
 export { commandWithVariable, detectShell, quoteForShell, setVariableCommand } from './user-shell.js'
 export { hasWildcardListener, listsWildcardListener } from './wildcard-listeners.js'

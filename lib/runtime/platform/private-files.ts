@@ -1,5 +1,5 @@
-// Keeps other users out of files on Windows drives, where modes mean nothing and an access control list (ACL) decides.
-// That includes the drives that WSL mounts, such as `/mnt/c`.
+// Keeps other users out of files. On Windows drives, modes mean nothing and an access control list (ACL) decides. That
+// includes the drives that WSL mounts, such as `/mnt/c`.
 
 import { spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -8,7 +8,7 @@ import * as path from 'node:path'
 import { isWindows } from './operating-system.js'
 import { findExecutable, windowsTool } from './program-lookup.js'
 
-export const hasFileModes = !isWindows
+const hasFileModes = !isWindows
 
 const toolTimeoutMs = 120_000
 const systemAccount = '*S-1-5-18'
@@ -65,6 +65,35 @@ function runTool(name: string, args: readonly string[], cwd: string): string {
   })
   if (status !== 0) throw new Error(`${name} failed: ${error?.message ?? stderr.trim()}`)
   return stdout.trim()
+}
+
+/**
+ * Empties and opens a file that the user has named, and makes it private even if it existed. The name may also be that
+ * of a link, a pipe or a device such as /dev/stdout.
+ */
+export function openPrivateOutput(file: string): number {
+  const descriptor = fs.openSync(file, 'w', 0o600)
+  const reason = fs.fstatSync(descriptor).isFile() ? (restrictMode(descriptor) ?? restrictToOwner(file)) : undefined
+  if (reason !== undefined) process.emitWarning(`other users may be able to read ${file}: ${reason}`)
+  return descriptor
+}
+
+export function writePrivateOutput(file: string, content: string): void {
+  const descriptor = openPrivateOutput(file)
+  try {
+    fs.writeFileSync(descriptor, content)
+  } finally {
+    fs.closeSync(descriptor)
+  }
+}
+
+/** Returns the reason if the file belongs to another user, or its drive has no modes. */
+function restrictMode(descriptor: number): string | undefined {
+  try {
+    return void fs.fchmodSync(descriptor, 0o600)
+  } catch (error) {
+    return (error as Error).message
+  }
 }
 
 /** Creates a temporary folder that only this user can open. */

@@ -7,11 +7,14 @@
 import { isHistoryEntry } from './history-schema.js'
 import { decodeMessageBatch, isNumber, isTime } from './message-batch.js'
 import type { TraceHeader, TraceRecord } from './record.js'
+import { redactRecord } from './redaction/records.js'
 
 /** Version 2 has no history or calls records, and version 1 also has no lines with batches of messages. */
 export const traceVersion = 3
 
-export const formatTraceLine = (record: TraceHeader | TraceRecord): string => `${JSON.stringify(record)}\n`
+/** People share traces, so the line omits what is private. */
+export const formatTraceLine = (record: TraceHeader | TraceRecord): string =>
+  `${JSON.stringify(record.what === 'trace' ? record : redactRecord(record))}\n`
 
 /** An error whose message explains what is wrong with a trace file and what the user can do about it. */
 export class TraceError extends Error {}

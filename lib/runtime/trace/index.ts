@@ -1,4 +1,6 @@
-// This module defines trace records, which describe what happened in a cluster, and the trace file format.
+// This module defines trace records, which describe what happened in a cluster, and the trace file format. Its
+// `redaction` decides what traces, sites and reports leave out. It goes by where a text comes from, and never searches
+// for the values of Secrets.
 
 export { readClockMs, thinClockRecords } from './clock-records.js'
 export { formatTraceLine, TraceError, TraceReader, traceVersion } from './file-format.js'
@@ -41,8 +43,10 @@ export type {
   VerdictRecord,
   WatchRecord
 } from './record.js'
-export { redactSecret } from './redact-secrets.js'
+export { concealOutput } from './redaction/kubelet-messages.js'
+export { concealContainerText, needsRedaction, redactObject } from './redaction/objects.js'
+export { hiddenText, hide, hidePrivateText, markPrivate, revealPrivateText } from './redaction/private-text.js'
+export { redactRecord } from './redaction/records.js'
 export { matchesSearchTerms, parseSearchTerms } from './search-terms.js'
-export { SecretFilter } from './secret-filter.js'
 export { streamOf } from './stream-number-of-message.js'
 export { parseWatchEventSummary } from './watch-event-summary.js'

@@ -1,9 +1,10 @@
 // Summarizes a message in one readable line, which shows its scalar fields and abbreviates nested values.
 //
 // Traces are shared with other people, so a summary hides the fields whose names suggest a password, token, secret or
-// PEM data.
+// PEM data, and those in which objects and containers carry private text.
 
 import { summarizeRaftBatch } from './raft-summary.js'
+import { hiddenText } from './redaction/private-text.js'
 import { summarizeWatchEvents } from './watch-event-summary.js'
 
 export const summaryLengthMax = 160
@@ -18,6 +19,7 @@ const fieldsMax = 8
 const literalDepthMax = 3
 const literalItemsMax = 3
 const secretFieldPattern = /password|token|secret|pem$/i
+const privateFieldPattern = /^(data|stringData|message|note|body|headers|output|stdout|stderr|text|env|argv)$/
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -49,7 +51,7 @@ function formatLiteralFields(fields: Fields, depth: number): string {
   const names = Object.keys(fields).filter(name => fields[name] !== undefined)
   const parts = names
     .slice(0, fieldsMax)
-    .map(name => `${name} ${secretFieldPattern.test(name) ? '(not shown)' : formatLiteral(fields[name], depth)}`)
+    .map(name => `${name} ${secretFieldPattern.test(name) ? hiddenText : formatLiteral(fields[name], depth)}`)
   return [...parts, ...(names.length > fieldsMax ? ['…'] : [])].join(', ')
 }
 
@@ -124,13 +126,17 @@ function summarizeList(values: readonly unknown[], depth: number): string {
   return [...types].map(([type, count]) => (count === 1 ? type : `${count} ${type}`)).join(', ')
 }
 
+/** The summary of bytes is only their number. */
+const isPrivateField = (name: string, value: unknown): boolean =>
+  secretFieldPattern.test(name) || (privateFieldPattern.test(name) && !(value instanceof Uint8Array))
+
 function summarizeFields(fields: Fields, depth: number): string {
   const parts: string[] = []
   for (const name in fields) {
     const value = fields[name]
     if (value === undefined || value === '' || typeof value === 'function') continue
     if (parts.length === fieldsMax) return `${parts.join(', ')}, …`
-    if (secretFieldPattern.test(name)) parts.push(`${name} (not shown)`)
+    if (isPrivateField(name, value)) parts.push(`${name} ${hiddenText}`)
     else if (isRecord(value) && depth <= 1) parts.push(`${name} {…}`)
     else parts.push(`${name} ${summarizeValue(value, depth - 1)}`)
   }

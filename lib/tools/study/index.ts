@@ -15,6 +15,7 @@ export {
   plottedMeasures
 } from './measure-values.js'
 export { type RunSummary, summarizeCrash, summarizeRun } from './run-summary.js'
+export { holdsSecrets } from './secret-values.js'
 export {
   firstSeedOf,
   readStudy,

@@ -6,6 +6,7 @@ import { type Comparison, compareVariants } from './comparison/comparison.js'
 import { SideRuns } from './comparison/side-runs.js'
 import { describeSide } from './comparison/sides.js'
 import type { RunSummary } from './run-summary.js'
+import { shownValueOf } from './secret-values.js'
 import { quantileOf, type Value } from './statistics.js'
 import { firstSeedOf, type Study, type Variant } from './study.js'
 
@@ -159,7 +160,7 @@ export class StudyResults {
     return {
       number: variant.number,
       vary: {
-        ...Object.fromEntries(variant.assignments.map(({ path, value }) => [path, value])),
+        ...Object.fromEntries(variant.assignments.map(each => [each.path, shownValueOf(variant.source, each)])),
         ...(variant.side !== undefined && { side: variant.side })
       },
       firstSeed: firstSeedOf(variant),

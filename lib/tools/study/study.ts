@@ -19,6 +19,7 @@ import {
   withoutSteps
 } from '../chaos/experiment/index.js'
 import { type FieldKeys, findMaps, overlap, setField, startsWithField } from './field-path.js'
+import { shownValueOf } from './secret-values.js'
 
 export interface StudySource {
   readonly file: string
@@ -146,7 +147,7 @@ function readWith(
     if (typeof keys === 'string') throw varyError(source, path, `matches nothing: ${keys}`)
     claimField(source, varied, { path, keys })
   }
-  const experiment = withVariantInErrors(assignments, () =>
+  const experiment = withVariantInErrors(source, assignments, () =>
     readExperimentDocument(
       { ...source, document },
       (name, options) =>
@@ -169,12 +170,16 @@ function claimField(source: StudySource, varied: VariedField[], field: VariedFie
   varied.push(field)
 }
 
-function withVariantInErrors(assignments: readonly Assignment[], read: () => Experiment): Experiment {
+function withVariantInErrors(
+  source: StudySource,
+  assignments: readonly Assignment[],
+  read: () => Experiment
+): Experiment {
   try {
     return read()
   } catch (error) {
     if (!(error instanceof ExperimentError) || assignments.length === 0) throw error
-    const variant = assignments.map(({ path, value }) => `${path}: ${formatAssigned(value)}`).join(', ')
+    const variant = assignments.map(each => `${each.path}: ${formatAssigned(shownValueOf(source, each))}`).join(', ')
     throw new ExperimentError(`${error.message}\nThis is the variant with ${variant}`)
   }
 }

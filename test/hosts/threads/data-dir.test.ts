@@ -165,7 +165,7 @@ t.test("a cluster leaves nothing in the temporary directory, and other users' fi
     'the running cluster is detected even with a different TMPDIR'
   )
   await release()
-  t.strictSame([fs.readdirSync(temporary), fs.readdirSync(long)], [others, []])
+  t.strictSame([fs.readdirSync(temporary), fs.readdirSync(long)], [others, ['.gitignore']])
 })
 
 t.test('only one cluster can run in a data directory', async t => {

@@ -37,7 +37,7 @@ t.test('other summaries are not parsed as Raft messages', async t => {
   for (const text of ['', 'status 200, body 12 bytes', 'GET /api/v1/pods', 'vote', 'vote term x', '<b>vote</b> term 1'])
     t.strictSame(parseRaftSummary(text), [], text)
   t.equal(summarizeMessage({ messages: [] }), 'messages none')
-  t.equal(summarizeMessage({ messages: [{ text: 'hello' }] }), 'messages text hello')
+  t.equal(summarizeMessage({ messages: [{ word: 'hello' }] }), 'messages word hello')
 })
 
 t.test('store requests and events are summarized with their keys', async t => {

@@ -1,10 +1,9 @@
-// Tests the accept file, and the filter for the values of Secrets.
+// Tests the accept file.
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
-import { SecretFilter } from '../../../lib/runtime/trace/index.js'
 import { findingId, formatAcceptLines, parseAcceptFile } from '../../../lib/tools/findings/index.js'
 import { addToAcceptFile, readAcceptFile } from '../../../lib/tools/findings/node/index.js'
 
@@ -28,18 +27,4 @@ t.test('--write-accept keeps the ids and comments of its file, and leaves anothe
   t.strictSame(readAcceptFile(join(folder, 'fresh')), ['old', 'new'])
   t.throws(() => addToAcceptFile(join(folder, 'app.yaml'), findings), /app\.yaml:1: expected one finding id/)
   t.equal(readFileSync(join(folder, 'app.yaml'), 'utf8'), 'kind: Pod')
-})
-
-t.test("a Secret's values are hidden in the forms that logs have", async t => {
-  const filter = new SecretFilter([
-    {
-      kind: 'Secret',
-      data: { a: btoa('p@ss"word'), b: btoa('on'), c: 'not base64!' },
-      stringData: { key: 'first\nobject\n' }
-    },
-    { kind: 'ConfigMap', data: { a: 'public' } }
-  ])
-  for (const form of ['p@ss"word', btoa('p@ss"word'), 'p%40ss%22word', 'p@ss\\"word', 'first'])
-    t.equal(filter.text(`on public ${form}`), 'on public <secret>')
-  t.equal(filter.json({ what: 'object', text: 'object' }), '{"what":"object","text":"<secret>"}')
 })

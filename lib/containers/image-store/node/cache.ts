@@ -15,7 +15,7 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { cacheFolder } from '../../../runtime/platform/index.js'
+import { cacheFolder, ignoreFolder } from '../../../runtime/platform/index.js'
 import type { ImageConfig } from '../../registry/index.js'
 import { digestOf } from '../../registry/node/index.js'
 import { type ImageLimits, imagesToEvict, type StoredImage } from '../index.js'
@@ -224,6 +224,7 @@ export class ImageCache {
     if (uid !== process.getuid?.())
       throw new Error(`${this.folder} belongs to another user: set XDG_CACHE_HOME to a folder of your own`)
     if ((mode & 0o77) !== 0) fs.chmodSync(this.folder, 0o700)
+    ignoreFolder(this.folder)
     for (const subfolder of ['names', 'images', 'blobs', 'holds', 'pins', 'work', 'turns'])
       fs.mkdirSync(`${this.folder}/${subfolder}`, { recursive: true })
   }

@@ -1,7 +1,7 @@
 // Runs the survey or one standard scenario in the simulator. The thread pool (lib/runtime/threads/seed-pool.ts) calls
 // `runSeed` by name.
 
-import { type JudgedReport, judgeExperiment } from '../../../tools/chaos/experiment/index.js'
+import { type JudgedReport, judgeExperiment, resolvePrivateText } from '../../../tools/chaos/experiment/index.js'
 import {
   emptyExperimentOf,
   experimentOf,
@@ -29,14 +29,17 @@ function survey(seed: number, { setup, folder }: SurveyTask): SurveyResult {
   const recording = new SimulationRecording()
   const host = new SimulatedHost(emptyExperimentOf(setup), { cast, seed, record: recording.record })
   host.start()
-  const result = finish(surveyApplication(host, setup), () => host.tick())
+  const result = resolvePrivateText(
+    { showsContainerOutput: false },
+    finish(surveyApplication(host, setup), () => host.tick())
+  )
   if (result.application !== undefined || folder === undefined) return result
-  const saved = recording.save(folder, 'The start of the application', setup.manifests)
+  const saved = recording.save(folder, 'The start of the application')
   return { ...result, ...saved, warnings: [...result.warnings, ...saved.warnings] }
 }
 
 function run(seed: number, task: ScenarioTask): JudgedReport {
-  const [{ folder, manifests }, recording] = [task, new SimulationRecording()]
+  const [{ folder }, recording] = [task, new SimulationRecording()]
   const experiment = { ...experimentOf(task), recordsTimeline: folder !== undefined }
   const report = judgeExperiment(
     runToEnd(
@@ -45,6 +48,6 @@ function run(seed: number, task: ScenarioTask): JudgedReport {
     task
   )
   if (report.result === 'passed' || folder === undefined) return report
-  const saved = recording.save(folder, experiment.question, manifests, report)
+  const saved = recording.save(folder, experiment.question, report)
   return { ...report, ...saved, warnings: [...report.warnings, ...saved.warnings] }
 }

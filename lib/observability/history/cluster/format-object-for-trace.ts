@@ -2,6 +2,7 @@
 // cost on a busy cluster.
 
 import { decodePackedValue, endOfJsonString } from '../../../runtime/std/index.js'
+import { formatTraceLine, needsRedaction } from '../../../runtime/trace/index.js'
 import type { StoreKeyValue } from '../../../store/storage/index.js'
 
 const decoder = new TextDecoder()
@@ -16,17 +17,27 @@ const isOpening = (code: number): boolean => code === 0x7b || code === 0x5b
 const isClosing = (code: number): boolean => code === 0x7d || code === 0x5d
 
 /**
- * Returns a serialized `ObjectRecord`. `key` is the object's key in the trace. Returns undefined if the object must be
- * parsed, because it is a Secret or was not written by an apiserver.
+ * Returns a redacted `ObjectRecord`. `key` is the object's key in the trace. Returns undefined if the object must be
+ * parsed, because it was not written by an apiserver.
  */
 export function formatObjectLine(atUs: number, key: string, { value, modRevision }: StoreKeyValue): string | undefined {
   const text = decoder.decode(decodePackedValue(value))
-  const [{ length: start } = '', kind = 'Secret'] = storedJsonPrefix.exec(text) ?? []
-  if (kind === 'Secret' || text.includes('\n') || !text.endsWith('}')) return undefined
+  const [{ length: start } = '', kind] = storedJsonPrefix.exec(text) ?? []
+  if (kind === undefined || text.includes('\n') || !text.endsWith('}')) return undefined
   const head = `{"what":"object","atUs":${atUs},"revision":${modRevision},"key":${JSON.stringify(key)},"object":`
   const managed = findManagedFields(text, start)
   const rest = managed === undefined ? text.slice(start) : text.slice(start, managed.from) + text.slice(managed.to)
-  return `${head}${text.slice(0, start)}"resourceVersion":"${modRevision}",${rest}}\n`
+  const line = `${head}${text.slice(0, start)}"resourceVersion":"${modRevision}",${rest}}\n`
+  return needsRedaction(kind, line) ? redactLine(line) : line
+}
+
+/** Anyone who can write to the store can have put invalid JSON there. */
+function redactLine(line: string): string | undefined {
+  try {
+    return formatTraceLine(JSON.parse(line))
+  } catch {
+    return undefined
+  }
 }
 
 /**

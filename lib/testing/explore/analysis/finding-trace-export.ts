@@ -5,14 +5,7 @@
 // and no writes to Events or Leases.
 
 import type { HistoryEntry } from '../../../kubernetes/apiserver/index.js'
-import {
-  formatTraceLine,
-  redactSecret,
-  SecretFilter,
-  type TracedObject,
-  type TraceRecord,
-  traceVersion
-} from '../../../runtime/trace/index.js'
+import { formatTraceLine, type TracedObject, type TraceRecord, traceVersion } from '../../../runtime/trace/index.js'
 import type { Finding } from './findings.js'
 import { NameNormalizer, noNamePatterns } from './name-normalizer.js'
 import { phasesOf, type RecordedRun, type StoreChange, type TimelineMark } from './recorded-run.js'
@@ -37,12 +30,6 @@ const marginUs = 20_000
 const visibleRangeUsMax = 60_000_000 // The longest time range that the playground displays at once.
 
 type ToTraceTime = (atMs: number) => number
-
-export const secretFilterOf = (run: RecordedRun): SecretFilter =>
-  new SecretFilter([
-    ...(run.secrets ?? []),
-    ...phasesOf(run).flatMap(({ changes }) => changes.map(({ object }) => object))
-  ])
 
 export function buildFindingTrace({ run, title, lines, step, id }: Finding): string {
   const beganMs = Math.min(
@@ -227,14 +214,11 @@ function objectRecords(
     atUs = Math.max(atUs, clock(times.get(revision) ?? 0))
     const { managedFields: _, ...metadata } = object.metadata
     const traced = type === 'deleted' ? null : withoutSecrets({ ...object, metadata } as TracedObject, names)
-    return redactSecret({ what: 'object', atUs, revision, key: key.replace(/^\/registry\//, ''), object: traced })
+    return { what: 'object', atUs, revision, key: key.replace(/^\/registry\//, ''), object: traced }
   })
 }
 
-/**
- * Redacts Secret values in any object, because operators copy them into ConfigMaps, environment variables and statuses.
- * `redactSecret` redacts only the Secret itself.
- */
+/** Operators copy the values of Secrets into ConfigMaps, variables and statuses, where nothing shows their origin. */
 function withoutSecrets(object: TracedObject, names: NameNormalizer): TracedObject {
   const text = JSON.stringify(object, (_, value) => (typeof value === 'string' ? names.withoutSecrets(value) : value))
   return { ...JSON.parse(text), kind: object.kind }

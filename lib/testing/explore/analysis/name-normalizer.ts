@@ -145,7 +145,11 @@ export class NameNormalizer {
 const secretFormsOf = memoizeByObject((data: object): string[] =>
   Object.values(data).flatMap(encoded => {
     const value = decodeUtf8(decodeBase64(String(encoded))).trim()
-    return value.length < secretLengthMin ? [] : [value, JSON.stringify(value).slice(1, -1), String(encoded)]
+    if (value.length < secretLengthMin) return []
+    // A log has a long value line by line, and perhaps inside JSON or a URL.
+    const lines = value.split('\n').map(line => line.trim())
+    const forms = [value, JSON.stringify(value).slice(1, -1), encodeURIComponent(value), String(encoded), ...lines]
+    return forms.filter(form => form.length >= secretLengthMin)
   })
 )
 

@@ -4,7 +4,7 @@
 // It resolves for any input and leaves no process behind. Bad input produces a report whose result is `error`.
 
 import * as fs from 'node:fs'
-import { findExecutable } from '../../../runtime/platform/index.js'
+import { findExecutable, makeStateFolder } from '../../../runtime/platform/index.js'
 import { definedFieldsOf } from '../../../runtime/std/index.js'
 import { readAcceptFile } from '../../../tools/findings/node/index.js'
 import { ManifestReader } from '../../../tools/manifests/node/index.js'
@@ -388,7 +388,7 @@ function validateOptions(options: ExploreOptions): void {
 /** Checks up front that the output folder is writable, so that we do not fail after minutes of runs. */
 function prepareFolder(out: string): void {
   try {
-    fs.mkdirSync(out, { recursive: true })
+    makeStateFolder(out)
     fs.accessSync(out, fs.constants.W_OK)
   } catch (error) {
     throw new Error(

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { hexOf, sha256, toPrintable } from '../../../runtime/std/index.js'
 import { writePrivateFile } from '../../../tools/findings/node/index.js'
-import { buildFindingTrace, type Finding, secretFilterOf } from '../analysis/index.js'
+import { buildFindingTrace, type Finding, redactedLogOf } from '../analysis/index.js'
 
 const hashLength = 6
 
@@ -19,7 +19,7 @@ export function writeFindingFiles(
   const name = join(folder, `${finding.oracle}-${hexOf(sha256(finding.id)).slice(0, hashLength)}`)
   const [log, trace] = [`${name}.log`, `${name}.trace`]
   try {
-    const reason = writePrivateFile(log, secretFilterOf(finding.run).text(formatLog(finding)))
+    const reason = writePrivateFile(log, formatLog(finding))
     if (reason !== undefined) onFailure(`Other users may be able to read ${log}: ${reason}`)
     writePrivateFile(trace, buildFindingTrace(finding))
     if (finding.manifests === undefined) return { log, trace }
@@ -36,6 +36,6 @@ export function writeFindingFiles(
 function formatLog({ id, run }: Finding): string {
   const head = [id, ...run.marks.map(({ atMs, text }) => `${new Date(atMs).toISOString()} ${text}`)]
   return toPrintable(
-    `${head.map(line => `# ${line}\n`).join('')}\n${stripVTControlCharacters(run.log).replaceAll('\r\n', '\n')}`
+    `${head.map(line => `# ${line}\n`).join('')}\n${stripVTControlCharacters(redactedLogOf(run)).replaceAll('\r\n', '\n')}`
   )
 }

@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { deserialize, serialize } from 'node:v8'
 import { clusterProcessUrl } from '../../../hosts/threads/index.js'
-import { isOwnFile, replaceFile } from '../../../runtime/platform/index.js'
+import { isOwnFile, makeStateFolder, replaceFile } from '../../../runtime/platform/index.js'
 import type { RecordedRun } from '../analysis/index.js'
 
 export interface CachedReference {
@@ -72,7 +72,7 @@ export class ReferenceCache {
     if (bytes.length > entryBytesMax) return `it is larger than ${entryBytesMax >> 20} MiB`
     const tempFile = `${this.#file}.${process.pid}`
     try {
-      fs.mkdirSync(this.#folder, { recursive: true, mode: 0o700 })
+      makeStateFolder(this.#folder)
       fs.writeFileSync(tempFile, bytes, { mode: 0o600, flag: 'wx' })
       replaceFile(tempFile, this.#file)
       const files = fs.readdirSync(this.#folder).flatMap(name => (entryName.test(name) ? join(this.#folder, name) : []))

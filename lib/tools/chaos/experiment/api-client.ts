@@ -11,7 +11,7 @@ import {
 } from '../../../kubernetes/client/index.js'
 import type { Pod } from '../../../kubernetes/kinds/index.js'
 import { evictionOf, isBeingDeleted, isDrained, isMap } from '../../../kubernetes/object/index.js'
-import type { TracedObject } from '../../../runtime/trace/index.js'
+import { concealContainerText, markPrivate, type TracedObject } from '../../../runtime/trace/index.js'
 import { type ApplyMethod, applyRequestOf, fallbackAfter, type ManifestObject } from '../../manifests/index.js'
 import {
   type ApiCall,
@@ -51,6 +51,7 @@ const writeTimeoutMs = 10_000
 /** How long to wait for an unknown kind, because a kind is served only a moment after its CRD was applied. */
 const newKindTimeoutMs = 3_000
 const retryMs = 500
+const secretPathPattern = /^\/api\/v1\/namespaces\/[^/]+\/secrets\b/
 const fieldManager = 'kabuki-experiment'
 
 export const selectAll = (resource: string): ObjectSelection => ({
@@ -143,11 +144,14 @@ export class ExperimentApiClient {
     return { ok: true, value }
   }
 
-  /** Lists a resource in all namespaces. Throws `ExperimentRunError` if the API keeps failing. */
+  /**
+   * Lists a resource in all namespaces, for a diagnosis. What containers have produced is marked as private. Throws
+   * `ExperimentRunError` if the API keeps failing.
+   */
   *listAll<T>(resource: string): Task<T[]> {
     for (const deadlineMs = this.#host.nowMs() + listAllTimeoutMs; ; yield* sleep(this.#host, retryMs)) {
       const list = yield* this.list(selectAll(resource))
-      if (list.ok) return list.value.items as T[]
+      if (list.ok) return list.value.items.map(item => concealContainerText(item, markPrivate)) as T[]
       if (this.#host.nowMs() >= deadlineMs) throw new ExperimentRunError(describeApiError(list.error))
     }
   }
@@ -239,9 +243,12 @@ export class ExperimentApiClient {
       : (response as ApiResult<V>)
   }
 
-  #write(call: ApiCall): Task<ApiResult<unknown>> {
+  /** An error about a Secret that cannot be decoded may quote its values. */
+  *#write(call: ApiCall): Task<ApiResult<unknown>> {
     this.#lists.clear()
-    return awaitResult(this.#host.request(call, writeTimeoutMs))
+    const response = yield* awaitResult(this.#host.request(call, writeTimeoutMs))
+    if (response.ok || !secretPathPattern.test(call.path) || ![400, 500].includes(response.error.code)) return response
+    return failed({ ...response.error, message: `the Secret is malformed: ${markPrivate(response.error.message)}` })
   }
 }
 

@@ -15,6 +15,8 @@ import type { Probe, ProbeCallResult } from '../probe/index.js'
 
 export interface ExperimentHost {
   readonly name: 'threads' | 'simulator'
+  /** True if the user wants the report to quote what containers printed, which can hold Secrets. */
+  readonly showsContainerOutput?: boolean | undefined
   /** Returns the host's time, which is real or virtual. `advanceClock` does not move it. */
   nowMs(): number
   /** Returns `nowMs` without the time that `passTime` let pass. This is present if `passTime` is. */

@@ -10,8 +10,9 @@ import {
   parseLabelSelector
 } from '../../../kubernetes/object/index.js'
 import { firstNames, formatCount } from '../../../runtime/std/index.js'
-import type { TracedObject } from '../../../runtime/trace/index.js'
+import { concealContainerText, hiddenText, markPrivate, type TracedObject } from '../../../runtime/trace/index.js'
 import type { Bounds } from './experiment.js'
+import { isSecretPath, selectsSecrets } from './private-text.js'
 import { formatBounds, isBounded, isWithin, readBounds, readCount } from './value-parsers.js'
 
 /** Selects objects in kubectl's syntax, such as `pods` or `deployment/web`. */
@@ -63,10 +64,11 @@ const testsMax = 10
 export function readCondition(fields: ConfigReader): ExperimentCondition {
   const parts = fields.text('parts')
   const selection = parts === '' ? readSelection(fields) : { path: fields.at('parts'), parts }
+  const isOfSecrets = 'resource' in selection && selectsSecrets(selection.resource)
   const tests = [
     ...(parts === '' ? objectTests(fields) : []),
-    ...pathTests(fields, 'where', true),
-    ...pathTests(fields, 'unless', false)
+    ...pathTests(fields, 'where', true, isOfSecrets),
+    ...pathTests(fields, 'unless', false, isOfSecrets)
   ]
   const [exactly, bounds] = [readCount(fields, 'count'), readBounds(fields, readCount)]
   if (exactly !== undefined && isBounded(bounds)) fields.fault('count', 'cannot be combined with atLeast or atMost')
@@ -131,7 +133,7 @@ function objectTests(fields: ConfigReader): ItemTest[] {
 /** Whether an object is healthy, by the same rules as `kabuki status`. */
 export const isHealthy = (object: TracedObject): boolean => ['good', 'over'].includes(healthOf(object).level)
 
-function pathTests(fields: ConfigReader, key: string, shouldMatch: boolean): ItemTest[] {
+function pathTests(fields: ConfigReader, key: string, shouldMatch: boolean, isOfSecrets: boolean): ItemTest[] {
   const values = fields.raw(key) ?? {}
   if (!isMap(values) || Object.keys(values).length > testsMax) {
     fields.fault(key, `must be a map of up to ${testsMax} paths, such as { spec.nodeName: worker-1 }`)
@@ -143,6 +145,7 @@ function pathTests(fields: ConfigReader, key: string, shouldMatch: boolean): Ite
       fields.fault(`${key}.${name}`, 'must be a path such as status.phase or spec.taints[*].key')
     else if (typeof value === 'object' && value !== null)
       fields.fault(`${key}.${name}`, 'must be text, a number, true, false or null')
+    else if (isOfSecrets && isSecretPath(name)) return [secretTest(name, path, value, shouldMatch)]
     else return [valueTest(name, path, value, shouldMatch)]
     return []
   })
@@ -159,12 +162,24 @@ function valueTest(name: string, path: JsonPath, value: unknown, shouldMatch: bo
       const found = path.find(item)
       const isFound =
         found.length === 0 ? !value : value !== null && found.some(actual => String(actual) === String(value))
-      const formatted = found.map(actual => (typeof actual === 'string' ? actual : JSON.stringify(actual)))
-      return isFound === shouldMatch
-        ? undefined
-        : found.length === 0
-          ? `no ${name}`
-          : `${name} is ${firstNames(formatted, listedItemsMax)}`
+      if (isFound === shouldMatch) return undefined
+      if (found.length === 0) return `no ${name}`
+      const reportable = path.find(concealContainerText(item as TracedObject, markPrivate))
+      const formatted = reportable.map(actual => (typeof actual === 'string' ? actual : JSON.stringify(actual)))
+      return `${name} is ${firstNames(formatted, listedItemsMax)}`
+    }
+  }
+}
+
+/** Builds a test of a Secret's value, which quotes neither the expected value nor the actual one. */
+function secretTest(name: string, path: JsonPath, value: unknown, shouldMatch: boolean): ItemTest {
+  const test = valueTest(name, path, value, shouldMatch)
+  return {
+    text: value === null ? test.text : `${name}${shouldMatch ? '=' : '!='}${hiddenText}`,
+    failure(item) {
+      if (test.failure(item) === undefined) return undefined
+      if (path.find(item).length === 0) return `no ${name}`
+      return `${name} has ${shouldMatch ? 'another' : 'that'} value`
     }
   }
 }

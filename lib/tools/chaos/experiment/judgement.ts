@@ -11,7 +11,7 @@ import type { WorkloadReport } from './workload/workload-report.js'
 export interface JudgedReport extends ExperimentReport, Judgement {
   /** True if a finding or the pass of a data check was withheld, because a disturbance can explain it. */
   readonly isDisturbed?: boolean
-  /** The folder with the logs, events, history and trace of a run that did not pass. */
+  /** The folder with the events, history and trace of a run that did not pass. */
   readonly files?: string
 }
 

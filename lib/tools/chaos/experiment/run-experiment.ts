@@ -28,6 +28,7 @@ import { Measurer } from './measurer.js'
 import { withErrorAsResult } from './omitted-steps.js'
 import { OwnControllers } from './own-controllers.js'
 import { type ExperimentContext, prepare } from './preparation.js'
+import { resolvePrivateText } from './private-text.js'
 import { ExperimentProber, probeObject } from './prober.js'
 import { checkProbeBounds, type ExperimentCheck, type ExperimentReport, isFailedRecovery, untimed } from './report.js'
 import { claimObjects, deleteObjects } from './reuse-dashboard-cluster.js'
@@ -138,7 +139,7 @@ export class ExperimentRun {
   get checks(): readonly ExperimentCheck[] {
     const recovery = this.#checks.get(recoveryCheck)
     const clock = this.#clock()
-    return [...this.#checks.values()]
+    return resolvePrivateText(this.#context.host, [...this.#checks.values()])
       .filter(check => check !== recovery || check.result === 'failed' || this.#health.count > 0)
       .map(check => {
         const clusterAtMs = toClusterMs(clock, check.atMs)
@@ -229,7 +230,7 @@ export class ExperimentRun {
     const result = errors.length > 0 ? 'error' : checks.some(check => check.result === 'failed') ? 'failed' : 'passed'
     const tookMs = this.#elapsedMs()
     const measures = this.#measurer.results(this.#startedMs ?? 0, clock)
-    this.report = {
+    this.report = resolvePrivateText(this.#context.host, {
       result,
       file,
       question,
@@ -250,7 +251,7 @@ export class ExperimentRun {
       notes,
       warnings,
       errors
-    }
+    })
   }
 
   *#readHistory(): Task<void> {

@@ -3,6 +3,7 @@
 import type { Pod } from '../../../kubernetes/kinds/index.js'
 import type { ExecResult } from '../../../kubernetes/kubelet/index.js'
 import type { Outcome } from '../../../runtime/actor/index.js'
+import { markPrivate } from '../../../runtime/trace/index.js'
 import { failedCall, type Probe, type ProbeCallResult, probeTimeoutMs, timedOutCall } from './availability-probe.js'
 import { chooseClientPod } from './client-pod.js'
 
@@ -51,7 +52,7 @@ export function evaluateCommandResult(
     .at(-1)
     ?.replace(/\p{Cc}/gu, ' ')
     .slice(0, reasonLengthMax)
-  if (code !== 0) return failedCall(`it exited with ${code}${reason ? `: ${reason}` : ''}`)
+  if (code !== 0) return failedCall(`it exited with ${code}${reason ? `: ${markPrivate(reason)}` : ''}`)
   if (body !== undefined && !new TextDecoder().decode(stdout).includes(body))
     return failedCall(`its output does not contain ${JSON.stringify(body)}`)
   return { isAnswered: true, why: '' }

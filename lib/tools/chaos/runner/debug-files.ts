@@ -1,12 +1,13 @@
-// Writes what one needs to debug a run: the containers' logs, the events, the history and the trace. The files are
-// private and bounded, and omit the values of Secrets.
+// Writes what one needs to debug a run: the events, the history and the trace. The files are private and bounded. Only
+// the containers' logs can hold Secrets, and those are written on request.
 
 import { appendFileSync, rmSync } from 'node:fs'
 import * as path from 'node:path'
 import { gzipSync } from 'node:zlib'
 import type { Event } from '../../../kubernetes/kinds/index.js'
+import { makeStateFolder } from '../../../runtime/platform/index.js'
 import { toPrintable, toPrintableLine } from '../../../runtime/std/index.js'
-import type { SecretFilter } from '../../../runtime/trace/index.js'
+import { redactObject, type TracedObject } from '../../../runtime/trace/index.js'
 import { writePrivateFile } from '../../findings/node/index.js'
 import { type ExperimentReport, toJepsenHistory } from '../experiment/index.js'
 import type { ContainerLog } from './log-collector.js'
@@ -29,15 +30,12 @@ const chunkLength = 1 << 20
  * Writes a JSON array with one operation on each line, and returns warnings. It is never cut short, because checkers
  * need all of it.
  */
-export function writeWorkloadHistory(
-  file: string,
-  { timeline, workload }: ExperimentReport,
-  secrets: SecretFilter
-): string[] {
+export function writeWorkloadHistory(file: string, { timeline, workload }: ExperimentReport): string[] {
   if (timeline === undefined || workload === undefined) return []
+  makeStateFolder(path.dirname(file))
   const reason = writePrivateFile(file, '[')
   let [chunk, separator] = ['', '']
-  for (const operation of toJepsenHistory(timeline, workload, text => secrets.text(text))) {
+  for (const operation of toJepsenHistory(timeline, workload)) {
     chunk += `${separator}\n${JSON.stringify(operation)}`
     separator = ','
     if (chunk.length < chunkLength) continue
@@ -52,13 +50,12 @@ export class DebugFiles {
   /** Says what is missing from the files. */
   readonly warnings = new Set<string>()
   readonly #folder: string
-  readonly #secrets: SecretFilter
 
   /** Removes the files of an earlier run, and nothing else. */
-  constructor(folder: string, secrets: SecretFilter) {
+  constructor(folder: string) {
     this.#folder = folder
-    this.#secrets = secrets
     for (const name of Object.values(names)) rmSync(path.join(folder, name), { recursive: true, force: true })
+    makeStateFolder(folder)
   }
 
   /** A StatefulSet reuses its pods' names, so a file's name also has a part of the uid. */
@@ -75,12 +72,15 @@ export class DebugFiles {
       )
       const unique = taken.has(base) ? `${base}.${taken.size}` : base
       taken.add(unique)
-      this.#write(path.join(names.logs, `${unique}.log`), toPrintable(this.#secrets.text(text)))
+      this.#write(path.join(names.logs, `${unique}.log`), toPrintable(text))
     }
   }
 
   writeEvents(events: readonly Event[]): void {
-    const lines = events.map(
+    const redacted = events.map(
+      event => redactObject({ ...event, kind: 'Event' } as unknown as TracedObject) as unknown as Event
+    )
+    const lines = redacted.map(
       ({ metadata, lastTimestamp, type, reason, involvedObject: { kind, name }, message = '', count = 1 }) => {
         const head = [
           lastTimestamp ?? metadata.creationTimestamp,
@@ -89,7 +89,7 @@ export class DebugFiles {
           metadata.namespace,
           `${kind}/${name}`
         ].join(' ')
-        return toPrintableLine(`${head}: ${this.#secrets.text(message)}${count > 1 ? ` (${count} times)` : ''}`)
+        return toPrintableLine(`${head}: ${message}${count > 1 ? ` (${count} times)` : ''}`)
       }
     )
     this.#write(names.events, this.#joinWithinLimit(names.events, lines.sort()))
@@ -97,7 +97,7 @@ export class DebugFiles {
 
   writeHistory(report: ExperimentReport): void {
     const { timeline, checks, probes } = report
-    for (const warning of writeWorkloadHistory(path.join(this.#folder, names.operations), report, this.#secrets))
+    for (const warning of writeWorkloadHistory(path.join(this.#folder, names.operations), report))
       this.warnings.add(warning)
     const calls = timeline?.series.filter(series => probes.some(({ name }) => name === series.name)) ?? []
     const records = [
@@ -106,14 +106,14 @@ export class DebugFiles {
         []),
       ...calls.flatMap(({ name, samples }) => samples.map(sample => ({ what: 'call', probe: name, ...sample })))
     ]
-    const lines = records.sort((a, b) => a.atMs - b.atMs).map(record => this.#secrets.json(record))
+    const lines = records.sort((a, b) => a.atMs - b.atMs).map(record => JSON.stringify(record))
     this.#write(names.history, this.#joinWithinLimit(names.history, lines))
   }
 
   /** Each line is one record of the trace. */
   writeTrace(lines: readonly string[]): void {
-    const filtered = lines.filter(line => line !== '').map(line => this.#secrets.jsonLine(line))
-    this.#write(names.trace, gzipSync(this.#joinWithinLimit(names.trace, filtered), { level: 1 }))
+    const records = lines.filter(line => line !== '').map(line => line.trimEnd())
+    this.#write(names.trace, gzipSync(this.#joinWithinLimit(names.trace, records), { level: 1 }))
   }
 
   #joinWithinLimit(name: string, lines: readonly string[]): string {

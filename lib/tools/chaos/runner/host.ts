@@ -31,6 +31,8 @@ export interface ClusterControls {
   /** The working directory for shell commands. If it is absent, the experiment cannot run commands. */
   readonly directory?: string
   readonly signal: AbortSignal
+  /** Whether reports quote the output of containers, and a failure leaves their logs. */
+  readonly showsContainerOutput?: boolean | undefined
   /** These are added to every request, but not to watches. */
   readonly headers?: Readonly<Record<string, string>>
   control(method: string, params: object): Promise<unknown>
@@ -110,6 +112,7 @@ function createHost(
     toPendingResult(control(method, params) as Promise<V>)
   return {
     name: 'threads',
+    showsContainerOutput: options.showsContainerOutput,
     timeScale,
     nowMs: () => performance.now(),
     followFacts: options.followFacts,

@@ -2,6 +2,7 @@
 
 import { rmSync } from 'node:fs'
 import * as path from 'node:path'
+import { makeStateFolder } from '../../../runtime/platform/index.js'
 import type { Finding } from '../../findings/index.js'
 import { writePrivateFile } from '../../findings/node/index.js'
 import type { DiagnosedCause } from '../diagnosis/index.js'
@@ -139,6 +140,7 @@ export function savePatches({ offered }: Advice, { manifests }: Setup, out: stri
   if (offered.length === 0) return undefined
   const folder = path.join(out, 'tried-patches')
   rmSync(folder, { recursive: true, force: true })
+  makeStateFolder(out) // The user copies the patches into a project, where git must not ignore them.
   for (const [name, text] of formatComponent(offered, objectsOf(manifests)))
     writePrivateFile(path.join(folder, name), text)
   return folder

@@ -6,23 +6,20 @@ import path from 'node:path'
 import { text as readText } from 'node:stream/consumers'
 import type { ClusterStatus } from '../../../kubernetes/health/index.js'
 import type { Event, Pod } from '../../../kubernetes/kinds/index.js'
-import { SecretFilter } from '../../../runtime/trace/index.js'
-import type { Manifest } from '../../manifests/index.js'
 import {
   type Experiment,
   type ExperimentReport,
   experimentName,
   type JudgedReport,
   type JudgeOptions,
-  judgeExperiment,
-  manifestsOf
+  judgeExperiment
 } from '../experiment/index.js'
 import { hasSkippedCalls } from '../probe/index.js'
 import { ApiConnection } from './api-connection.js'
 import { readAdminCredentials, toolHeaders } from './credentials.js'
 import { DebugFiles, writeWorkloadHistory } from './debug-files.js'
 import { type FindDisturbance, watchForDisturbance } from './disturbance.js'
-import { type LiveExperimentOptions, runOnThreads } from './host.js'
+import { type ClusterControls, type LiveExperimentOptions, runOnThreads } from './host.js'
 import { LogCollector } from './log-collector.js'
 import type { ScenarioTask } from './scenario-host.js'
 import { fetchClusterStatus, type TargetCluster } from './target-cluster.js'
@@ -30,9 +27,7 @@ import { fetchClusterStatus, type TargetCluster } from './target-cluster.js'
 export interface RunObserver {
   readonly findDisturbance: FindDisturbance
   /** Writes the debug files. It never rejects, and resolves to warnings about what is missing. */
-  save(folder: string, manifests?: readonly Manifest[], report?: ExperimentReport): Promise<string[]>
-  /** Does the same for only the workload's history. */
-  saveHistory(file: string, report: ExperimentReport): Promise<string[]>
+  save(folder: string, report?: ExperimentReport): Promise<string[]>
 }
 
 const timeoutMs = 30_000
@@ -41,26 +36,26 @@ const calmMsMin = 30_000
 /** Redis Sentinel, for example, starts no failover for this long after it has stood still. */
 const stallEffectMs = 30_000
 
-export async function observeRun<R>(target: TargetCluster, work: (observer: RunObserver) => Promise<R>): Promise<R> {
+export async function observeRun<R>(
+  target: TargetCluster,
+  { showsContainerOutput }: Pick<ClusterControls, 'showsContainerOutput'>,
+  work: (observer: RunObserver) => Promise<R>
+): Promise<R> {
   const status = await fetchClusterStatus(target)
-  const logs = new LogCollector(status.dataDir)
+  const logs = showsContainerOutput === true ? new LogCollector(status.dataDir) : undefined
   const end = new AbortController()
   const findDisturbance = await watchForDisturbance(target, end.signal)
-  const save: RunObserver['save'] = async (folder, manifests = [], report = undefined) => {
+  const save: RunObserver['save'] = async (folder, report) => {
     const warnings: string[] = []
     try {
-      const [secrets, events, pods] = (await listAll(status, ['secrets', 'events', 'pods'])) as [
-        object[],
-        Event[],
-        Pod[]
-      ]
-      const files = new DebugFiles(folder, filterOf(secrets, manifests))
-      const named = [...events.map(({ involvedObject }) => involvedObject), ...pods.map(({ metadata }) => metadata)]
-      await files.writeLogs(
-        logs.read(),
-        new Map(named.map(({ uid, namespace, name }) => [uid, `${namespace}_${name}`]))
-      )
-      if (logs.dropped > 0) warnings.push(`the ${logs.dropped} oldest logs were left out`)
+      const [events, pods] = (await listAll(status, ['events', 'pods'])) as [Event[], Pod[]]
+      const files = new DebugFiles(folder)
+      if (logs !== undefined) {
+        const named = [...events.map(({ involvedObject }) => involvedObject), ...pods.map(({ metadata }) => metadata)]
+        const podNames = new Map(named.map(({ uid, namespace, name }) => [uid, `${namespace}_${name}`]))
+        await files.writeLogs(logs.read(), podNames)
+        if (logs.dropped > 0) warnings.push(`the ${logs.dropped} oldest logs were left out`)
+      }
       files.writeEvents(events)
       if (report !== undefined) files.writeHistory(report)
       await fetchTrace(target).then(
@@ -73,23 +68,22 @@ export async function observeRun<R>(target: TargetCluster, work: (observer: RunO
     }
     return warnings.map(warning => `debug files: ${warning}`)
   }
-  const saveHistory: RunObserver['saveHistory'] = (file, report) =>
-    listAll(status, ['secrets'])
-      .then(([secrets]) => writeWorkloadHistory(file, report, filterOf(secrets as object[])))
-      .catch((error: Error) => [`${file} could not be written: ${error.message}`])
   try {
-    return await work({ findDisturbance, save, saveHistory })
+    return await work({ findDisturbance, save })
   } finally {
     end.abort()
-    await logs.close()
+    await logs?.close()
   }
 }
 
-const filterOf = (secrets: readonly object[], manifests: readonly Manifest[] = []): SecretFilter =>
-  new SecretFilter([
-    ...manifests.map(({ object }) => object),
-    ...secrets.map(secret => ({ ...secret, kind: 'Secret' }))
-  ])
+/** Returns warnings, and never throws. */
+function saveHistory(file: string, report: ExperimentReport): string[] {
+  try {
+    return writeWorkloadHistory(file, report)
+  } catch (error) {
+    return [`${file} could not be written: ${(error as Error).message}`]
+  }
+}
 
 async function listAll(status: ClusterStatus, plurals: readonly string[]): Promise<unknown[]> {
   const connection = new ApiConnection(readAdminCredentials(status), 'HTTP/2')
@@ -123,7 +117,7 @@ export const runAndJudge = (
   target: TargetCluster,
   options: LiveExperimentOptions & JudgeOptions & Pick<ScenarioTask, 'folder' | 'history'>
 ): Promise<JudgedReport> =>
-  observeRun(target, async ({ findDisturbance, save, saveHistory }) => {
+  observeRun(target, options, async ({ findDisturbance, save }) => {
     const plain = await runOnThreads({ ...experiment, recordsTimeline: true }, options)
     const startedMs = performance.now() - plain.tookMs
     const disturbance =
@@ -145,10 +139,10 @@ export const runAndJudge = (
     const folder = report.result === 'passed' || options.signal.aborted ? undefined : options.folder
     const warnings = [
       ...report.warnings,
-      ...(folder === undefined ? [] : await save(folder, manifestsOf(experiment), report)),
+      ...(folder === undefined ? [] : await save(folder, report)),
       ...(options.history === undefined
         ? []
-        : await saveHistory(path.join(options.history, `${experimentName(report.file)}.json`), report))
+        : saveHistory(path.join(options.history, `${experimentName(report.file)}.json`), report))
     ]
     // The reports of all scenarios stay in memory until the end.
     const timeline = report.timeline && { timeline: { ...report.timeline, operations: [] } }

@@ -4,10 +4,11 @@ import { writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import { cloneJson } from '../../../kubernetes/object/index.js'
 import { formatYaml } from '../../../kubernetes/yaml/index.js'
+import { ignoreEntries } from '../../../runtime/platform/index.js'
 import { firstNames } from '../../../runtime/std/index.js'
 import type { Finding } from '../../findings/index.js'
 import type { Manifest } from '../../manifests/index.js'
-import type { JudgedReport } from '../experiment/index.js'
+import { hasSecrets, type JudgedReport } from '../experiment/index.js'
 import {
   type Application,
   applicationOf,
@@ -49,6 +50,7 @@ export interface ScenarioRunOptions extends PoolOptions {
   /** The folder for the generated experiments. */
   readonly save: string | undefined
   readonly history?: string | undefined
+  readonly showsContainerOutput?: boolean | undefined
   /** Each run that does not pass gets a subfolder here for its debug files. */
   readonly out: string
   startSimulator(): Promise<ScenarioHost>
@@ -231,11 +233,16 @@ function reportsByRun(tasks: Tasks, reports: ReadonlyMap<ScenarioTask, JudgedRep
   return byRun
 }
 
-/** The manifests may contain Secrets, so only their owner can read the files. */
+/** The experiments need the Secrets of the manifests. So the files are private, and git ignores those with a Secret. */
 function saveTasks(folder: string, tasks: Tasks): void {
   const manifestsByFile = new Map([...tasks].map(([run, { manifests }]) => [manifestsFileOf(run), manifests]))
   for (const [name, manifests] of manifestsByFile)
     writeFileSync(path.join(folder, name), objectsOf(manifests).map(formatYaml).join('---\n'), { mode: 0o600 })
+  const withSecrets = [...manifestsByFile].filter(([, manifests]) => hasSecrets(objectsOf(manifests)))
+  ignoreEntries(
+    folder,
+    withSecrets.map(([name]) => name)
+  )
   for (const { file, text } of tasks.values()) writeFileSync(file, text, { mode: 0o600 })
 }
 

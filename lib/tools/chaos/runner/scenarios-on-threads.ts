@@ -1,10 +1,10 @@
 // Runs scenarios on threads. Each starts in an empty cluster, so that none inherits the back-offs or the data of
 // another.
 
-import { type JudgedReport, judgeExperiment, rejectedReport } from '../experiment/index.js'
+import { type JudgedReport, judgeExperiment, rejectedReport, resolvePrivateText } from '../experiment/index.js'
 import { type ScenarioSettings, type SurveyResult, surveyApplication } from '../scenarios/index.js'
 import { ClusterPool, type PoolOptions } from './cluster-pool.js'
-import { controlsOf, runTask, withHost } from './host.js'
+import { type ClusterControls, controlsOf, runTask, withHost } from './host.js'
 import { defaultJobLimit, type JobLimit, runJobs } from './job-limit.js'
 import { observeRun, runAndJudge } from './run-observer.js'
 import {
@@ -17,14 +17,20 @@ import {
 } from './scenario-host.js'
 import type { TargetCluster } from './target-cluster.js'
 
+type OutputOption = Pick<ClusterControls, 'showsContainerOutput'>
+
 export class ThreadsHost implements ScenarioHost {
   readonly #pool: ClusterPool
   readonly #signal: AbortSignal
   readonly #jobs: JobLimit
+  readonly #output: OutputOption
 
-  constructor(options: PoolOptions & { readonly settings: ScenarioSettings; readonly jobs: number | undefined }) {
+  constructor(
+    options: PoolOptions & OutputOption & { readonly settings: ScenarioSettings; readonly jobs: number | undefined }
+  ) {
     this.#pool = new ClusterPool(options)
     this.#signal = options.signal
+    this.#output = { showsContainerOutput: options.showsContainerOutput }
     this.#jobs =
       options.jobs === undefined ? defaultJobLimit(options.settings) : { min: options.jobs, max: options.jobs }
   }
@@ -33,9 +39,10 @@ export class ThreadsHost implements ScenarioHost {
     const [pool, signal] = [this.#pool, this.#signal]
     const failure = (error: string): SurveyResult => ({ causes: [], warnings: [], error })
     return pool.use(emptyExperimentOf(setup), target =>
-      observeRun(target, async ({ findDisturbance, save }) => {
+      observeRun(target, this.#output, async ({ findDisturbance, save }) => {
         const surveyed = withHost(controlsOf(target, signal), host => runTask(surveyApplication(host, setup), signal))
-        const plain = (await surveyed.catch((error: Error) => failure(error.message))) ?? failure('interrupted')
+        const marked = (await surveyed.catch((error: Error) => failure(error.message))) ?? failure('interrupted')
+        const plain = resolvePrivateText(this.#output, marked)
         const disturbance = await findDisturbance()
         if (signal.aborted || plain.application !== undefined) return plain
         const doubt = `the application did not start while ${disturbance}: run it again`
@@ -46,7 +53,7 @@ export class ThreadsHost implements ScenarioHost {
         )
           return result
         pool.offerToKeep(target)
-        return { ...result, files: folder, warnings: [...result.warnings, ...(await save(folder, setup.manifests))] }
+        return { ...result, files: folder, warnings: [...result.warnings, ...(await save(folder))] }
       })
     )
   }
@@ -59,7 +66,12 @@ export class ThreadsHost implements ScenarioHost {
       const onProgress = (text: string): void =>
         listener.onProgress(`${reports.size} of ${tasks.length} done; ${name}: ${text}`)
       const use = async (target: TargetCluster): Promise<void> => {
-        const report = await runAndJudge(experiment, target, { ...controlsOf(target, signal), ...task, onProgress })
+        const report = await runAndJudge(experiment, target, {
+          ...controlsOf(target, signal),
+          ...this.#output,
+          ...task,
+          onProgress
+        })
         const repetition = mayRepeat
           ? []
           : [`${name}: this ran twice, because kabuki or this machine disturbed the first run`]

@@ -1,8 +1,7 @@
 // Keeps the trace of a run in the simulator, and writes it as debug files if the run does not pass.
 
 import type { Event } from '../../../kubernetes/kinds/index.js'
-import { formatTraceLine, SecretFilter, type TraceRecord, traceVersion } from '../../../runtime/trace/index.js'
-import type { Manifest } from '../../manifests/index.js'
+import { formatTraceLine, type TraceRecord, traceVersion } from '../../../runtime/trace/index.js'
 import type { ExperimentReport } from '../experiment/index.js'
 import { DebugFiles } from './debug-files.js'
 
@@ -24,14 +23,9 @@ export class SimulationRecording {
   }
 
   /** It never throws. */
-  save(
-    folder: string,
-    title: string,
-    manifests: readonly Manifest[],
-    report?: ExperimentReport
-  ): { files?: string; warnings: string[] } {
+  save(folder: string, title: string, report?: ExperimentReport): { files?: string; warnings: string[] } {
     try {
-      const files = new DebugFiles(folder, new SecretFilter(manifests.map(({ object }) => object)))
+      const files = new DebugFiles(folder)
       files.writeEvents([...this.#events.values()] as Event[])
       if (report !== undefined) files.writeHistory(report)
       files.writeTrace([

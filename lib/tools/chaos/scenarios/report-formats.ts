@@ -95,10 +95,9 @@ function verdictLines(report: ScenariosReport): string[] {
 }
 
 /** Paths are never wrapped, so that they can be pasted. */
-function hintLines({ files, patches, findings, host }: ScenariosReport): string[] {
+function hintLines({ files, patches, findings }: ScenariosReport): string[] {
   return [
-    files !== undefined &&
-      `The full report (--verbose), ${host === 'simulator' ? 'events' : 'logs'} and traces are in ${files}`,
+    files !== undefined && `The full report (--verbose), events and traces are in ${files}`,
     patches !== undefined && `The patches are a kustomize component in ${patches}`,
     findings.length > 0 && 'To fail only on new findings, use --write-accept FILE, and then --accept FILE.'
   ].filter(line => line !== false)

@@ -1,7 +1,7 @@
 // Waits for an application to start, and explains each workload that does not.
 
 import type { Event, Pod } from '../../../kubernetes/kinds/index.js'
-import type { TracedObject } from '../../../runtime/trace/index.js'
+import { markPrivate, type TracedObject } from '../../../runtime/trace/index.js'
 import type { ManifestObject } from '../../manifests/index.js'
 import { findBlockage, findProbeRestarts, objectName, workloadName } from '../diagnosis/index.js'
 import {
@@ -114,7 +114,13 @@ export function* explainStartFailure(
   )
   const lastLine = log.trim().split('\n').at(-1)?.slice(0, quotedLengthMax)
   const images = pod === undefined ? [] : failingContainers(pod).flatMap(({ container }) => container.image ?? [])
-  return { object, blame, reason: lastLine ? `${detail}; it logged: ${lastLine}` : detail, images, placeholders }
+  return {
+    object,
+    blame,
+    reason: lastLine ? `${detail}; it logged: ${markPrivate(lastLine)}` : detail,
+    images,
+    placeholders
+  }
 }
 
 function circumstancesOf({ settings }: Setup, manifest: ManifestObject): Omit<StartCircumstances, 'readsPlaceholder'> {

@@ -29,11 +29,7 @@ export function translateObjectAction(
   const changed = objects.filter(isChanged)
   const [first] = changed
   if (first === undefined) return leaveOut(changedNothing)
-  if (deed.action === 'apply') {
-    const part = objects.flatMap(object => (changed.includes(object) ? [] : formatKindAndName(object))).join(', ')
-    const step = { words: ['apply', first.metadata.name], fields: { apply: changed } }
-    return { step, ...(part !== '' && { omission: { part, reason: changedNothing } }) }
-  }
+  if (deed.action === 'apply') return translateApply(objects, changed)
   const { name, namespace = 'default' } = first.metadata
   const scope = namespace === 'default' ? {} : { namespace }
   if (deed.action === 'remove') {
@@ -47,6 +43,21 @@ export function translateObjectAction(
   return {
     step: { words: [deed.action, name], fields: { patch: `${resourceOf(first)}/${name}`, ...scope, with: patch } }
   }
+}
+
+/** People share the file, so it has no Secret. */
+function translateApply(objects: readonly ObjectRef[], changed: readonly ObjectRef[]): Translation {
+  const kept = changed.filter(({ kind }) => kind !== 'Secret')
+  const reasons = [
+    ...(changed.length < objects.length ? [changedNothing] : []),
+    ...(kept.length < changed.length ? ['a saved file holds no Secret: add it to `manifests` yourself'] : [])
+  ]
+  const reason = reasons.join(', or ')
+  const [first] = kept
+  if (first === undefined) return leaveOut(reason)
+  const part = objects.flatMap(object => (kept.includes(object) ? [] : formatKindAndName(object))).join(', ')
+  const step = { words: ['apply', first.metadata.name], fields: { apply: kept } }
+  return { step, ...(part !== '' && { omission: { part, reason } }) }
 }
 
 /** A generated name differs in each run, so a step needs a pattern for it. */

@@ -11,8 +11,8 @@ import { RevisionTimes } from '../../../observability/history/cluster/index.js'
 import { ask, type Context, type Flow, ownerOf, type Ref } from '../../../runtime/actor/index.js'
 import {
   type HistoryRecord,
-  type NoteRecord,
   ownershipOnlySuffix,
+  redactRecord,
   streamOf,
   type TraceRecord
 } from '../../../runtime/trace/index.js'
@@ -180,13 +180,11 @@ export class ClusterRecorder {
   }
 
   #addTraceRecord(record: TraceRecord): void {
-    if (record.what === 'note') return void this.#pending.push(withoutOutput(record))
     if (record.what !== 'message') return void this.#pending.push(record)
     const { from, to } = record
     const isOwn = this.#isOwn(from) || this.#isOwn(to)
     if (isOwn && !from.endsWith('/apiserver') && !to.endsWith('/apiserver')) return
-    const isSensitive = record.text !== '' && (sensitiveAddress.test(from) || sensitiveAddress.test(to))
-    this.#pending.push(isSensitive ? { ...record, text: '' } : record)
+    this.#pending.push(redactRecord(record))
   }
 
   #isOwn(address: string): boolean {
@@ -196,15 +194,3 @@ export class ClusterRecorder {
 
 const isWarning = (record: TraceRecord | ObjectText): boolean =>
   record.what === 'object text' && isWarningLine(record.text)
-
-/** What a container has printed may have the value of a Secret. */
-function withoutOutput(note: NoteRecord): NoteRecord {
-  const { output: _, ...fields } = note.fields
-  return { ...note, fields }
-}
-
-/**
- * The text of messages to and from these addresses is removed. The I/O ports handle tokens, passwords, encryption keys
- * and the audit log. Containers and their runtimes handle variables, commands and output.
- */
-const sensitiveAddress = /:(secrets|named-files|local-grpc)$|\/(containers|runc|container-\w+)(:|$)/

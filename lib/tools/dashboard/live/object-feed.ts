@@ -6,17 +6,16 @@
 //
 // The feed starts at the present and loads older Events and object versions afterwards, because they are most of a busy
 // cluster's data. Each version is dated by its recorded write. Only if the history lacks that write is the time
-// estimated. The values of Secrets are left out, because users share screenshots and traces.
+// estimated.
 
 import type { StoreClient } from '../../../kubernetes/apiserver/index.js'
 import { parseTime } from '../../../kubernetes/object/index.js'
 import { decodeStoreEvent, formatObjectLine } from '../../../observability/history/cluster/index.js'
 import { type Flow, open, sleep } from '../../../runtime/actor/index.js'
 import { decodePackedValue } from '../../../runtime/std/index.js'
-import { type ObjectRecord, redactSecret } from '../../../runtime/trace/index.js'
+import type { ObjectRecord } from '../../../runtime/trace/index.js'
 import type { StoreEvent, StoreKeyValue } from '../../../store/storage/index.js'
 import type { ObjectText } from '../stream/index.js'
-import { SecretCopies } from './secret-copies.js'
 
 type FeedRecord = ObjectRecord | ObjectText
 
@@ -40,7 +39,6 @@ export interface ObjectListener {
 
 const objectKeys = { key: '/registry/', end: '/registry0' }
 const eventKeys = { key: '/registry/events/', end: '/registry/events0' }
-const secretsPrefix = '/registry/secrets/'
 const allButEvents = [
   { key: objectKeys.key, end: eventKeys.key },
   { key: eventKeys.end, end: objectKeys.end }
@@ -75,7 +73,6 @@ export class ObjectFeed {
   readonly #store: StoreClient
   readonly #listener: ObjectListener
   readonly #existingKeys = new Set<string>()
-  readonly #secretCopies = new SecretCopies()
   #revision = 0
   /** The keys that have been reported. They are tracked only until the Events are loaded. */
   #reportedKeys: Set<string> | undefined = new Set()
@@ -161,7 +158,6 @@ export class ObjectFeed {
       if (typeof kvs === 'string') return undefined
       all = all.concat(kvs)
     }
-    this.#noteSecrets(all)
     return all
   }
 
@@ -313,20 +309,13 @@ export class ObjectFeed {
     return clusterMs === undefined ? 0 : this.#listener.usAt(clusterMs)
   }
 
-  /** A list is sorted by key, so its Secrets may come after the pods that use them. */
-  #noteSecrets(kvs: readonly StoreKeyValue[]): void {
-    for (const kv of kvs) if (kv.key.startsWith(secretsPrefix)) this.#toRecord(0, { type: 'put', kv })
-  }
-
   #toRecord(atUs: number, event: StoreEvent): FeedRecord | undefined {
     const { type, kv } = event
     if (type === 'put' && kv.key.startsWith(objectKeys.key)) {
       const key = kv.key.slice(objectKeys.key.length)
       const text = formatObjectLine(atUs, key, kv)
-      if (text !== undefined) return { what: 'object text', atUs, key, text: this.#secretCopies.hide(key, text) }
+      if (text !== undefined) return { what: 'object text', atUs, key, text }
     }
-    const record = decodeStoreEvent(atUs, event)
-    if (record?.object?.kind === 'Secret') this.#secretCopies.add(record.object)
-    return record && JSON.parse(this.#secretCopies.hide(record.key, JSON.stringify(redactSecret(record))))
+    return decodeStoreEvent(atUs, event)
   }
 }

@@ -30,6 +30,7 @@ t.test('a trace line has the stored object and its revision, without managed fie
   const data = { 'a"b': '\\', text: '"managedFields":[1]', 'ü\u2028': '{' }
   const objects = [
     object({ name: 'a' }),
+    object({ name: 'a', annotations }, { data: { password: 'eA==' } }, 'Secret'),
     object({ name: 'a', managedFields }, { data }),
     object({ managedFields, name: 'a' }, { data }),
     object({ name: 'a', annotations, managedFields, labels: { managedFields: 'x' } }),
@@ -44,15 +45,8 @@ t.test('a trace line has the stored object and its revision, without managed fie
   }
 })
 
-t.test('formatObjectLine returns undefined for Secrets and for values in an unexpected format', async t => {
-  const others = [
-    object({ name: 'a' }, { data: { password: 'eA==' } }, 'Secret'),
-    '{"a":1}',
-    'not json',
-    '',
-    '{"kind":"A","metadata":{}',
-    '{\n"kind":"A"}'
-  ]
+t.test('formatObjectLine returns undefined for values in an unexpected format', async t => {
+  const others = ['{"a":1}', 'not json', '', '{"kind":"A","metadata":{}', '{\n"kind":"A"}']
   for (const other of others) t.equal(formatObjectLine(5, key, kvOf(other)), undefined)
   t.equal(formatObjectLine(5, key, kvOf(JSON.stringify(object({ name: 'a' }), null, 1))), undefined)
 })

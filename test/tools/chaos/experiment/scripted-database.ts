@@ -1,6 +1,7 @@
 // Runs workloads in virtual time against scripted databases, whose clients misbehave as real ones do.
 
 import { resolvedFlow } from '../../../../lib/kubernetes/kubelet/container-runtime-interface.js'
+import { revealPrivateText } from '../../../../lib/runtime/trace/index.js'
 import { readExperiment, workloadRemarks } from '../../../../lib/tools/chaos/experiment/index.js'
 import type { FaultPeriod } from '../../../../lib/tools/chaos/experiment/timeline.js'
 import { WorkloadRunner } from '../../../../lib/tools/chaos/experiment/workload/workload-runner.js'
@@ -93,7 +94,7 @@ export function run(
 ) {
   const { runner, startedMs, tick, isFinished } = prepare(database, fields)
   for (const _ of runner.run(isFinished)) tick()
-  return runner.check(startedMs, [...steps, { ...fault, isPowerLoss, isolated, lost, atMs }]).report
+  return revealPrivateText(runner.check(startedMs, [...steps, { ...fault, isPowerLoss, isolated, lost, atMs }]).report)
 }
 
 export function outcome(...args: Parameters<typeof run>): string {
@@ -101,7 +102,7 @@ export function outcome(...args: Parameters<typeof run>): string {
     const report = run(...args)
     return [`${report.result}: ${report.summary}`, ...report.warnings, ...workloadRemarks(report)].join('\n')
   } catch (error) {
-    return `${error.path}: ${error.message}`
+    return `${error.path}: ${revealPrivateText(error.message)}`
   }
 }
 

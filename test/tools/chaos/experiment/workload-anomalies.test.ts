@@ -108,7 +108,7 @@ t.test('in the saved history, a process has one operation at a time, and none af
   const { runner, startedMs, tick, isFinished } = prepare({ write: ({ isInFault }) => isInFault && info }, program)
   for (const _ of runner.run(isFinished)) tick()
   const { history, report } = runner.check(startedMs, [fault])
-  const events = [...toJepsenHistory({ operations: history, faults: [fault], series: [] }, report, String)] as Record<
+  const events = [...toJepsenHistory({ operations: history, faults: [fault], series: [] }, report)] as Record<
     string,
     never
   >[]
@@ -150,7 +150,7 @@ t.test(
         found
       }
       const events = [
-        ...toJepsenHistory({ operations: [read], faults: [], series: [] }, { check: 'set', consumes: true }, String)
+        ...toJepsenHistory({ operations: [read], faults: [], series: [] }, { check: 'set', consumes: true })
       ]
       t.equal(
         events.map(({ type, f, value, error = '' }) => `${type} ${f} ${value} ${error}`.trim()).join(', '),

@@ -18,7 +18,8 @@ const playground = (...args: string[]) =>
 const directory = mkdtempSync(join(tmpdir(), 'kabuki-playground-'))
 t.teardown(() => rmSync(directory, { recursive: true }))
 const trace = join(directory, 'a run #1.trace')
-writeFileSync(trace, '{"what":"trace"}\n')
+const traceText = '{"what":"trace","version":3,"source":"simulator","title":"A run","beganMs":0}\n'
+writeFileSync(trace, traceText)
 
 /** Sends a request, optionally with a different Host header, and returns the response's status and text. */
 const request = (url: string, host?: string, method = 'GET') =>
@@ -44,7 +45,7 @@ t.test('the playground is served only to localhost, and exits cleanly on SIGINT'
   t.match(page, /^http:\/\/127\.0\.0\.1:\d+\/\?trace=saved\.trace$/)
   const { origin, port } = new URL(page)
   t.match(await request(page), { status: 200, text: 'data-source="playground"' })
-  t.hasStrict(await request(`${origin}/saved.trace`), { status: 200, text: '{"what":"trace"}\n' })
+  t.hasStrict(await request(`${origin}/saved.trace`), { status: 200, text: traceText })
   t.hasStrict(await request(page, `localhost:${port}`), { status: 200 })
   t.match(await request(page, 'rebound.example'), { status: 403, text: /only accepts requests from this machine/ })
   t.hasStrict(await request(`${origin}/..%2fpackage.json`), { status: 404 })

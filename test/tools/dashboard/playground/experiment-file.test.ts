@@ -94,6 +94,20 @@ const cases = {
     [],
     [/^"You make control-1\/store time out" at 4\.0 s is left out, because only the playground can/]
   ],
+  'a Secret is left out': [
+    [
+      {
+        action: 'apply',
+        text: JSON.stringify({
+          apiVersion: 'v1',
+          kind: 'List',
+          items: [configMap('a'), { apiVersion: 'v1', kind: 'Secret', metadata: { name: 's' }, stringData: { a: 'b' } }]
+        })
+      }
+    ],
+    [{ name: 'apply-a', apply: [configMap('a')] }],
+    [/Secret s is left out, because a saved file holds no Secret/]
+  ],
   'rejected objects are reported': [
     [
       { action: 'apply', text: 'kind: [' },

@@ -96,6 +96,7 @@ t.test('the editable manifest omits the status and server-generated metadata', t
   }
   t.strictSame(parse(yamlOf(toManifest({ ...item, data: { k: 'v' } }))), { ...manifest, data: { k: 'v' } })
   t.equal(isUnredacted({ ...object('Secret', 's'), data: { password: 'c2VjcmV0' } }), true)
+  t.equal(isUnredacted({ ...object('Event', 'e'), message: 'Liveness probe failed: (not shown)' }), false)
   t.equal(
     isUnredacted({ ...object('Secret', 's'), data: { password: '(not shown)' } }),
     false,

@@ -5,7 +5,7 @@
 
 import { ExperimentRunError, sleep, type Task } from '../cluster-interface.js'
 import type { Completion } from './client-response.js'
-import { type CommandOutput, excerptOf, ValueSequence } from './command-output.js'
+import { type CommandOutput, excerptOf, formatValue, ValueSequence } from './command-output.js'
 import { type Performed, retryMs, slowTimeoutMs, WorkloadClient, type WorkloadContext } from './workload-client.js'
 
 interface Problem {
@@ -70,7 +70,7 @@ interface Round {
 }
 
 const quote = ({ output: { stdout, stderr }, printed: { written, other } }: Performed): string =>
-  JSON.stringify(excerptOf(stdout) || excerptOf(stderr) || excerptOf([...written, ...other].join()))
+  JSON.stringify(excerptOf(stdout) || excerptOf(stderr) || formatValue([...written, ...other].join()))
 
 function* writeAndRead(
   { workload }: WorkloadContext,
@@ -100,7 +100,7 @@ function* writeAndRead(
   )
   for (const number of [...other, ...embedded]) preexisting.add(number)
   if (stray !== undefined)
-    return problem(`it printed ${excerptOf(stray)}, which was not written: print only the values`)
+    return problem(`it printed ${formatValue(stray)}, which was not written: print only the values`)
   if (workload.check === 'register' && new Set(written).size > 1)
     return problem('it printed several values: print the last one, or use `check: set`')
   const hasEarlier = confirmed.every(earlier => written.includes(earlier))

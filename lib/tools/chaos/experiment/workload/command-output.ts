@@ -5,6 +5,7 @@
 // commands that worked.
 
 import { toPrintableLine, truncateToWidth } from '../../../../runtime/std/index.js'
+import { markPrivate } from '../../../../runtime/trace/index.js'
 import { operationsMax } from './history.js'
 
 export interface CommandOutput {
@@ -31,10 +32,21 @@ export const linesOf = (text: string): string[] =>
     .filter(line => line !== '')
 
 /** Returns the last unindented line, which is usually the error message, in a form that is safe to print. */
-export function excerptOf(text: string): string {
+function lastLineOf(text: string): string {
   const line = linesOf(text.replace(/^[ \t].*/gm, '')).at(-1) ?? linesOf(text).at(-1) ?? ''
   return truncateToWidth(toPrintableLine(line), excerptLengthMax)
 }
+
+/** Quotes what a client has printed. That is private, unless it is a small number such as an HTTP status. */
+export function excerptOf(text: string): string {
+  const line = lastLineOf(text)
+  return /^\d{0,3}$/.test(line) ? line : markPrivate(line)
+}
+
+/** Quotes a value that a read has returned. Numbers are the evidence of a check, and anything else is private. */
+export const formatValue = (value: string): string => markUnlessNumber(lastLineOf(value))
+
+const markUnlessNumber = (text: string): string => (/^[\d,.-]*$/.test(text) ? text : markPrivate(text))
 
 export interface PrintedValues {
   /** Each occurrence of a value of this run. */
@@ -93,7 +105,10 @@ export class ValueSequence {
       const number = typeof value === 'object' ? Number.NaN : Number(value)
       if (Number.isInteger(number) && number > this.#base && number <= this.#base + this.#count)
         found.written.push(number)
-      else found.other.push(typeof value === 'string' && value.trim() !== '' ? value : JSON.stringify(value))
+      else
+        found.other.push(
+          markUnlessNumber(typeof value === 'string' && value.trim() !== '' ? value : JSON.stringify(value))
+        )
     }
     return found
   }

@@ -12,7 +12,6 @@ const processStride = 100
 const toValue = (text: string | null): unknown => (text !== null && /^\d{1,15}$/.test(text) ? Number(text) : text)
 
 type WorkloadKind = Pick<DataWorkload, 'check' | 'consumes'>
-type Redact = (text: string) => string
 
 /** The fields of a Jepsen operation that say what happened. */
 interface Step {
@@ -21,15 +20,15 @@ interface Step {
   readonly value: unknown
 }
 
-const foundValuesOf = ({ found }: Operation, redact: Redact): unknown[] =>
-  found === undefined ? [] : [...found.written, ...found.other.map(redact).map(toValue)]
+const foundValuesOf = ({ found }: Operation): unknown[] =>
+  found === undefined ? [] : [...found.written, ...found.other.map(toValue)]
 
 function functionOf(operation: Operation, { check, consumes }: WorkloadKind): string {
   const { kind, outcome } = operation
   if (!consumes) return kind === 'write' && check === 'set' ? 'add' : kind
   if (kind === 'write') return 'enqueue'
   // Jepsen's `total-queue` throws at an indeterminate drain, and ignores the values of a failed one.
-  const hasNoEffect = outcome === 'fail' && foundValuesOf(operation, String).length === 0
+  const hasNoEffect = outcome === 'fail' && foundValuesOf(operation).length === 0
   return outcome === 'ok' || hasNoEffect ? 'drain' : 'dequeue'
 }
 
@@ -41,26 +40,22 @@ function invocationOf(operation: Operation, f: string): Step {
  * An interrupted drain becomes a successful dequeue for each value that it returned, and a last one that has its
  * outcome.
  */
-function* completionOf(operation: Operation, f: string, redact: Redact): Generator<Step> {
+function* completionOf(operation: Operation, f: string): Generator<Step> {
   const { kind, outcome, found, value } = operation
   if (f === 'dequeue')
-    for (const consumed of foundValuesOf(operation, redact)) {
+    for (const consumed of foundValuesOf(operation)) {
       yield { type: 'ok', f, value: consumed }
       yield invocationOf(operation, f)
     }
   if (kind === 'read' && outcome !== 'ok') yield { type: outcome, f, value: null }
-  else yield { type: outcome, f, value: found === undefined ? toValue(value) : foundValuesOf(operation, redact) }
+  else yield { type: outcome, f, value: found === undefined ? toValue(value) : foundValuesOf(operation) }
 }
 
 /**
  * Yields each invocation and completion, and each start and stop of a fault. Times are nanoseconds from the first of
  * them.
  */
-export function* toJepsenHistory(
-  { operations, faults }: Timeline,
-  workload: WorkloadKind,
-  redact: Redact
-): Generator<object> {
+export function* toJepsenHistory({ operations, faults }: Timeline, workload: WorkloadKind): Generator<object> {
   const times = [
     ...operations.flatMap(({ invokedMs, returnedMs }) => [invokedMs, returnedMs]),
     ...faults.flatMap(({ atMs, untilMs }) => [atMs, untilMs])
@@ -82,10 +77,10 @@ export function* toJepsenHistory(
     const process = processes.get(client) ?? client
     if (!isStart && outcome === 'info') processes.set(client, process + processStride)
     const f = functionOf(operation, workload)
-    const steps = isStart ? [invocationOf(operation, f)] : completionOf(operation, f, redact)
+    const steps = isStart ? [invocationOf(operation, f)] : completionOf(operation, f)
     for (const { type, value } of steps) {
       const hasError = type === outcome && failure !== ''
-      yield { index: index++, time, type, process, f, value, node, ...(hasError && { error: redact(failure) }) }
+      yield { index: index++, time, type, process, f, value, node, ...(hasError && { error: failure }) }
     }
   }
 }

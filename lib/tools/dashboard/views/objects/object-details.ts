@@ -3,7 +3,7 @@
 import { formatLabelSelector, formatSelector, parseTime, selectorOfMap } from '../../../../kubernetes/object/index.js'
 import type { ClusterTime } from '../../../../observability/history/cluster/index.js'
 import { getOwn } from '../../../../runtime/std/index.js'
-import type { ObjectRecord, TracedObject } from '../../../../runtime/trace/index.js'
+import { hiddenText, type ObjectRecord, type TracedObject } from '../../../../runtime/trace/index.js'
 import { type Difference, diffObjects } from './differences.js'
 
 export interface DetailField {
@@ -210,11 +210,9 @@ export function changeHistoryOf(versions: readonly ObjectRecord[], us: number, k
   return changes
 }
 
-const base64 = /^[A-Za-z0-9+/]*={0,2}$/
-
-/** Returns false for a Secret whose values were redacted. Applying such an object would lose its values. */
-export const isUnredacted = ({ kind, data }: TracedObject): boolean =>
-  kind !== 'Secret' || Object.values(data ?? {}).every(value => typeof value === 'string' && base64.test(value))
+/** Returns false if applying the object would write the mask of a redacted field into the cluster. */
+export const isUnredacted = (object: TracedObject): boolean =>
+  !['Secret', 'Event'].includes(object.kind) || !JSON.stringify(toManifest(object)).includes(hiddenText)
 
 /**
  * Returns the object as a manifest that a user could apply. The status is dropped, and the metadata is reduced to the

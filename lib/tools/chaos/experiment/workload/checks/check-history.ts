@@ -1,7 +1,7 @@
 // Decides what a workload's history shows. An anomaly that the workload does not tolerate always fails the check.
 
 import { formatCount } from '../../../../../runtime/std/index.js'
-import { excerptOf, wordsOf } from '../command-output.js'
+import { formatValue, wordsOf } from '../command-output.js'
 import { isSuccessful, type Operation } from '../history.js'
 import type { WorkloadReport } from '../workload-report.js'
 import { type CheckResult, countByText, isTolerated, namesListedMax, type RecordedRun } from './anomalies.js'
@@ -66,7 +66,7 @@ export function checkHistory(run: RecordedRun): {
         operations.slice(0, anomaliesListedMax).map(({ kind, value, node, invokedMs }) => ({
           name,
           kind,
-          value: value && excerptOf(value),
+          value: value && formatValue(value),
           node,
           atMs: Math.round(invokedMs)
         }))

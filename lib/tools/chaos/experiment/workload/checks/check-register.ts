@@ -4,7 +4,7 @@ import { formatCount } from '../../../../../runtime/std/index.js'
 import { type RegisterOperation, searchRegister } from '../../../../checkers/index.js'
 import { plainClock, type RunClock, toClusterMs } from '../../../probe/index.js'
 import { formatSeconds } from '../../timeline.js'
-import { excerptOf } from '../command-output.js'
+import { formatValue } from '../command-output.js'
 import { isFinalRead, isSuccessful, type Operation } from '../history.js'
 import { type Anomaly, type AnomalyName, type CheckResult, type RecordedRun, relateToFault } from './anomalies.js'
 import { judgeFailedFinalRead } from './failed-final-read.js'
@@ -17,7 +17,7 @@ export function checkRegister(run: RecordedRun): CheckResult {
   const add = (name: AnomalyName, operations: readonly Operation[], explanation: string): void => {
     if (operations[0] === undefined) return
     const { kind, node, value, invokedMs } = operations[0]
-    const action = `${kind === 'read' ? 'read' : 'wrote'} ${excerptOf(value ?? 'nothing')}`
+    const action = `${kind === 'read' ? 'read' : 'wrote'} ${value === null ? 'nothing' : formatValue(value)}`
     const description = `at ${formatSeconds(toClusterMs(clock, invokedMs))}, ${relateToFault(operations[0], faults).join(' ')}, a client on ${node} ${action}, ${explanation}`
     anomalies.push({ name, count: operations.length, description, operations })
   }

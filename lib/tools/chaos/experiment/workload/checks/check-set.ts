@@ -1,7 +1,7 @@
 // Finds the anomalies in the history of a set or a queue.
 
 import { firstNames, formatCount, formatDuration } from '../../../../../runtime/std/index.js'
-import { excerptOf } from '../command-output.js'
+import { formatValue } from '../command-output.js'
 import { isFinalRead, isSetRead, isSuccessful, type Operation, type SetRead } from '../history.js'
 import { QueueDrain } from '../queue-drain.js'
 import { ReadAgreement } from '../read-agreement.js'
@@ -100,7 +100,7 @@ export function checkSet(run: RecordedRun): CheckResult {
 
 function findNeverWritten(table: ValueTable, reads: readonly SetRead[], final: readonly SetRead[]): Anomaly[] {
   const lasting = table.neverWrittenIn(final)
-  const values = (lasting.length > 0 ? lasting : table.neverWrittenIn(reads)).map(excerptOf)
+  const values = (lasting.length > 0 ? lasting : table.neverWrittenIn(reads)).map(formatValue)
   const subject = lasting.length > 0 ? 'the final read' : 'earlier reads'
   const description = `${subject} returned ${formatCount(values.length, 'value')} that no client wrote: ${firstNames(values, namesListedMax)}`
   return values.length === 0
