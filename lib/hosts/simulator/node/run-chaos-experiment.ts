@@ -15,16 +15,33 @@ export interface SimulatedExperimentOptions {
   onProgress?(activity: string): void
 }
 
+const ticksPerReport = 100
+
 export async function runInSimulator(
   experiment: Experiment,
   options: SimulatedExperimentOptions
 ): Promise<ExperimentReport> {
   const simulation = simulateExperiment(experiment, { ...options, cast: clusterActors, loadControllerSupervisor })
+  const ticks = withControls(simulation, options)
   for (;;) {
-    const next = runSlice(simulation)
+    const next = runSlice(ticks)
     if (next.done === true) return next.value
-    options.onProgress?.(next.value.activity)
     await breathe() // Yield to the event loop so that signal handlers can run.
-    if (options.signal?.aborted === true) next.value.interrupt()
+  }
+}
+
+/** Reports the progress, and follows the signal, once in each virtual second. */
+function* withControls(
+  simulation: ReturnType<typeof simulateExperiment>,
+  { onProgress, signal }: SimulatedExperimentOptions
+): Generator<void, ExperimentReport, void> {
+  for (let ticks = 1; ; ticks++) {
+    const next = simulation.next()
+    if (next.done === true) return next.value
+    if (ticks % ticksPerReport === 0) {
+      onProgress?.(next.value.activity)
+      if (signal?.aborted === true) next.value.interrupt()
+    }
+    yield
   }
 }
