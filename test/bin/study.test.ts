@@ -99,7 +99,10 @@ t.test('results that cannot be printed are saved', { skip: !existsSync('/dev/ful
 })
 
 t.test('an option that a host would not apply cannot vary', async t => {
-  t.match(kabuki('study', 'flags.yaml', '--threads', '--allow-host-access').stderr, '--election-timeout=1000 in `flags`')
+  t.match(
+    kabuki('study', 'flags.yaml', '--threads', '--allow-host-access').stderr,
+    '--election-timeout=1000 in `flags`'
+  )
   t.match(kabuki('study', 'fixed.yaml', '--seeds', '1').stderr, 'cannot vary, because the simulator always uses')
 })
 
