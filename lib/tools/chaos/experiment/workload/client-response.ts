@@ -2,7 +2,7 @@
 
 import { formatDuration } from '../../../../runtime/std/index.js'
 import { type ClientResponse, outputBytesMax } from '../../clients/index.js'
-import { type CommandOutput, excerptOf } from './command-output.js'
+import { type CommandOutput, excerptOf, lastLineOf } from './command-output.js'
 import type { Operation } from './history.js'
 
 export type Completion = CommandOutput & Pick<Operation, 'outcome' | 'clientError'>
@@ -43,7 +43,7 @@ export function completionOf(response: ClientResponse, node: string, timeoutMs: 
     case 'overflow':
       return unanswered(`its output exceeds ${outputBytesMax >> 20} MiB: print only the values`)
     case 'unavailable':
-      return unanswered(`the client on ${node} is unavailable: ${excerptOf(response.reason)}`)
+      return unanswered(`the client on ${node} is unavailable: ${lastLineOf(response.reason)}`)
     case 'invalid':
       return {
         ...unanswered(`the client printed \`${excerptOf(response.line)}\`, which ${response.reason}`),

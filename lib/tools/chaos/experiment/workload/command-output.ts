@@ -32,7 +32,7 @@ export const linesOf = (text: string): string[] =>
     .filter(line => line !== '')
 
 /** Returns the last unindented line, which is usually the error message, in a form that is safe to print. */
-function lastLineOf(text: string): string {
+export function lastLineOf(text: string): string {
   const line = linesOf(text.replace(/^[ \t].*/gm, '')).at(-1) ?? linesOf(text).at(-1) ?? ''
   return truncateToWidth(toPrintableLine(line), excerptLengthMax)
 }
