@@ -24,6 +24,7 @@ import {
 } from '../lib/runtime/actor/index.js'
 import {
   backendsOf,
+  bypassedPolicyNotes,
   type ClientSockets,
   callService,
   chooseClientPod,
@@ -33,7 +34,6 @@ import {
   findEntry,
   type Probe,
   type ProbeCallResult,
-  policyWarnings,
   probeTimeoutMs,
   resolveProbePort,
   type ServiceView,
@@ -121,7 +121,7 @@ export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
       const allPods = [...pods.store.values()]
       const target = chooseCommandTarget(probe, allPods, withoutKubelet)
       if (typeof target === 'string') return failedCall(target)
-      const { node, warnings, ...container } = target
+      const { node, doubts, ...container } = target
       function* run(): Flow<ProbeCallResult> {
         const kubelet = `${node}/kubelet` as Ref<KubeletProtocol>
         return evaluateCommandResult(
@@ -132,7 +132,7 @@ export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
       // The command may call any Service.
       return replyWithinTimeout(ctx, ctx.defer(), probe, run(), {
         node,
-        warnings,
+        doubts,
         backends: backendsOf([...services.store.values()], allPods, args.runtime === 'runc')
       })
     }
@@ -167,7 +167,6 @@ function startCall(
   const allPods = args.runtime === 'simulated' ? [] : [...pods.store.values()]
   const backends = backendsOf(view.service ? [view.service] : [], allPods, hasRealPods, port)
   const hasPolicies = [...policies.store.values()].some(({ metadata }) => metadata.namespace === probe.namespace)
-  const warnings = policyWarnings(hasPolicies && pod === undefined)
   const isOutside = entry !== undefined
   const hasOwnNamespace = hasRealPods && !isOutside && pod?.spec.hostNetwork !== true
   const sockets: ClientSockets = hasOwnNamespace ? ctx.port(clientSocketsPort) : ctx.port(socketsPort)
@@ -182,7 +181,7 @@ function startCall(
     reply,
     probe,
     callService(client, probe, { view, port, entry }),
-    { port, backends, warnings },
+    { port, backends, ...(hasPolicies && bypassedPolicyNotes(probe)) },
     () => step
   )
 }
@@ -230,8 +229,7 @@ function replyWithinTimeout(
   failedAt?: () => 'lookup' | 'connection'
 ): Reply {
   const startedAtMs = ctx.nowMs
-  const respond = (result: ProbeCallResult): void =>
-    ctx.reply(reply, { ...details, ...result, warnings: [...(details.warnings ?? []), ...(result.warnings ?? [])] })
+  const respond = (result: ProbeCallResult): void => ctx.reply(reply, { ...details, ...result })
   function* expire(): Flow<void> {
     yield* sleep('monotonic', timeoutMs)
     callFlow.cancel()

@@ -267,6 +267,7 @@ const fileFields = {
     'Runs the experiment in the simulator, with these settings.',
     object({
       listenAfter: { ...within, description: 'How long a container takes to listen.' },
+      assumePorts: described('Lets pods listen on target ports that they do not declare.', { type: 'boolean' }),
       cloudDisks: described('Gives claims zonal disks.', { type: 'boolean' })
     })
   ),

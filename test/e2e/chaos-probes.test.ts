@@ -41,10 +41,7 @@ const serverScenarios: readonly Scenario[] = [
   },
   {
     title: 'a NetworkPolicy blocks a command probe, and causes a warning for other probes',
-    probes: [
-      { ...commandProbe, ...someCallsFail },
-      { ...webProbe, ...mostSucceed }
-    ],
+    probes: [{ ...commandProbe, ...someCallsFail }, webProbe],
     steps: [{ apply: [denyAll] }, { wait: '8s' }, { delete: 'networkpolicy/deny' }],
     warnings: /NetworkPolicies do not apply/
   },

@@ -1,7 +1,8 @@
-// Runs experiments with a workload against the Redis stand-in, which loses its data when it restarts.
+// Runs experiments with a workload against a small database, which loses its data when it restarts.
 
 import '../long-only.js'
-import { readFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import t from 'tap'
 import { skipUnlessLong } from '../long.js'
 import { command, runUndisturbed, TestCluster } from './cli-cluster-harness.js'
@@ -22,15 +23,35 @@ workload:
   timeout: 2s
   settle: 1s
 `
+const withOwnDatabase = base.replace('name: db, image: redis', 'name: db, image: example.com/db')
+
+/** It speaks enough of the protocol of Redis for one set. */
+const database = `import { createServer } from 'node:net'
+const values = new Set()
+function reply(request) {
+  const [, , command, , , , value] = request.split('\\r\\n')
+  if (command.toLowerCase() === 'sadd') return values.add(value) && ':1\\r\\n'
+  return ['*' + values.size, ...[...values].flatMap(each => ['$' + each.length, each]), ''].join('\\r\\n')
+}
+createServer(socket => socket.on('error', () => {}).on('data', bytes => socket.write(reply(String(bytes))))).listen(6379)
+`
+
+async function startWithDatabase(t, ...args) {
+  const folder = mkdtempSync(`${tmpdir()}/kabuki-database-`)
+  t.teardown(() => rmSync(folder, { recursive: true }))
+  writeFileSync(`${folder}/db.mjs`, database)
+  const cluster = await TestCluster.up({ args: [...args, '--image', `example.com/db=${folder}/db.mjs`] })
+  t.teardown(() => cluster.end())
+  return cluster
+}
 
 t.test(
   'clients survive faults, and a second run in the same cluster finds the writes that a restart loses',
   options,
   async t => {
-    const cluster = await TestCluster.up({ args: ['--nodes', '3'] })
-    t.teardown(() => cluster.end())
+    const cluster = await startWithDatabase(t, '--nodes', '3')
     const directory = t.testdir({
-      'safe.yaml': `${base}steps:
+      'safe.yaml': `${withOwnDatabase}steps:
   - wait: { writes: 10 }
   - drain: worker-2
   - fault: { action: kill, targets: [dns], for: 1s }
@@ -40,7 +61,7 @@ t.test(
   - fault: { action: partition, targets: [{ podFrom: echo db-0 }, worker-1] }
   - wait: 3s
   - { name: the replaced clients write, wait: { writes: 10 } }`,
-      'lossy.yaml': `${base}probes: [{ call: service/db, protocol: tcp }]
+      'lossy.yaml': `${withOwnDatabase}probes: [{ call: service/db, protocol: tcp }]
 steps:
   - expect: { get: daemonsets, count: 1 }
   - wait: { writes: 10 }
@@ -66,6 +87,23 @@ steps:
     )
   }
 )
+
+t.test('the writes that a stand-in loses are not a finding', options, async t => {
+  const steps = `[{ wait: { writes: 10 } }, { fault: { action: kill, targets: [pod/db-0] } }, { wait: { writes: 10 } }]`
+  const directory = t.testdir({ 'x.yaml': `${base}cluster: { nodes: 1, stores: 1 }\nsteps: ${steps}` })
+  const run = (...args) => runUndisturbed([command, 'chaos', 'run', ...args, '--out', directory])
+  const { code, stdout } = await run(`${directory}/x.yaml`, '-o', 'json')
+  t.equal(code, 2)
+  t.match(JSON.parse(stdout), {
+    findings: { length: 0 },
+    errors: [/imitates/],
+    workload: { observed: [{ name: 'lost' }] }
+  })
+  t.match(await run('examples/mistakes', '--workload', `${directory}/x.yaml`), {
+    code: 2,
+    stderr: /add\s+--runtime\s+runc/
+  })
+})
 
 t.test('containers that run no commands give no verdict', options, async t => {
   const directory = t.testdir({
@@ -99,7 +137,7 @@ steps:
       directory
     ])
     t.equal(code, 2, stdout)
-    t.match(stdout, /ended\s+before\s+a\s+failover/)
+    t.match(stdout, /only\s+imitates\s+the\s+program\s+of\s+pod\/db-0/)
     t.notMatch(stdout, /FAILED|healthy again/)
     t.match(stdout, /no failover happened within 4.0s.*no failover happened during the partition/s)
     t.match(JSON.parse(readFileSync(`${directory}/x.json`, 'utf8')), [
@@ -113,8 +151,7 @@ t.test(
   'a long-lived client that hangs or dies is restarted, and one that prints garbage prevents a pass',
   options,
   async t => {
-    const cluster = await TestCluster.up({ args: ['--nodes', '1', '--stores', '1'] })
-    t.teardown(() => cluster.end())
+    const cluster = await startWithDatabase(t, '--nodes', '1', '--stores', '1')
     const client = `while read -r line; do
   value=\${line#*value?:}; value=\${value%%,*}
   case $value in
@@ -130,7 +167,7 @@ done`
       [`echo '{"type":"ok"}'`, 1, /1 of \d+ acknowledged writes was lost/]
     ] as const
     const fileOf = mistake =>
-      `${base.replace(/ {2}env: .*\n.*\n.*\n/, '')}  files: [client.sh]\n  client: sh client.sh\n  env: ${JSON.stringify({ MISTAKE: mistake })}\nsteps: [{ wait: { writes: 60 } }]`
+      `${withOwnDatabase.replace(/ {2}env: .*\n.*\n.*\n/, '')}  files: [client.sh]\n  client: sh client.sh\n  env: ${JSON.stringify({ MISTAKE: mistake })}\nsteps: [{ wait: { writes: 60 } }]`
     const directory = t.testdir({
       'client.sh': client,
       ...Object.fromEntries(mistakes.map(([mistake], index) => [`${index}.yaml`, fileOf(mistake)]))

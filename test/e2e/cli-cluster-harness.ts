@@ -291,7 +291,7 @@ const undisturbedTriesMax = 5
 export async function runUndisturbed(args: readonly string[], env: Record<string, string> = {}): Promise<Output> {
   for (let tries = 1; ; tries++) {
     const output = await runNode(args, env)
-    if (output.code !== 2 || !/stood\s+still/.test(output.stderr) || tries === undisturbedTriesMax) return output
+    if (output.code !== 2 || !/too\s+busy/.test(output.stderr) || tries === undisturbedTriesMax) return output
   }
 }
 

@@ -682,6 +682,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/hosts/simulator/experiment': {
     imports: [
+      'lib/kubernetes/container-environment',
       'lib/kubernetes/volumes',
       'lib/kubernetes/network',
       'lib/containers/simulated',
@@ -760,7 +761,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/runtime/protobuf',
       ...of('store', 'wal member etcd-storage'),
       ...of('kubernetes', 'feature-gates names object aspects health network network/ingress-router/node proxy'),
-      ...of('containers', 'faulty-volume faulty-volume/node'),
+      ...of('containers', 'images faulty-volume faulty-volume/node'),
       ...of(
         'containers',
         'registry host-program pod-network/node runtime/node runc/node shell/node host-program/node js-module/node'

@@ -7,7 +7,7 @@ import { loadSimulatorHost } from '../../../lib/hosts/simulator/node/index.js'
 import { quoteShellArg } from '../../../lib/hosts/threads/index.js'
 import { makeStateFolder, writePrivateOutput } from '../../../lib/runtime/platform/index.js'
 import { formatCount, formatDuration } from '../../../lib/runtime/std/index.js'
-import { seedDefault } from '../../../lib/tools/chaos/experiment/index.js'
+import { seedDefault, serverFieldsOf } from '../../../lib/tools/chaos/experiment/index.js'
 import { loadWorkload, readApplication, runScenarios, traceFileIn } from '../../../lib/tools/chaos/runner/index.js'
 import {
   convertCustomWorkloads,
@@ -117,7 +117,7 @@ function optionThatNeedsThreads({
     '--workload': workload,
     '--keep': keep,
     '--default-storage-class': defaultStorageClass,
-    'a --probe with a command, status or body': probe.some(({ call }) => call.command ?? call.statuses ?? call.body),
+    'a --probe with a command, status, body, path or host': probe.some(({ call }) => serverFieldsOf(call).length > 0),
     '--scenarios dns-down': selected?.every(({ name }) => name === 'dns-down')
   }
   return Object.entries(needs).find(([, value]) => value)?.[0]
@@ -156,6 +156,8 @@ async function execute(
     throw new Error(
       `${obstacle} needs a cluster on threads, and ${options.sim ? '--sim' : '--listen-after'} needs the simulator: remove one`
     )
+  if (options.workload !== undefined && options.runtime !== 'runc')
+    throw new Error('--workload checks what your programs store, and only real containers run them: add --runtime runc')
   if (history !== undefined && options.workload === undefined)
     throw new Error('--history saves the operations of a workload: add --workload')
   const isSimulated = (image: string): boolean =>

@@ -7,12 +7,11 @@ import { tuneForShortSimulations } from '../../../lib/runtime/threads/index.js'
 import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
 import {
   type Experiment,
-  fixedSimulatorValueOf,
   rejectCommands,
   rejectUnsimulatedOptions,
   rejectWorkload
 } from '../../../lib/tools/chaos/experiment/index.js'
-import { rejectIgnoredOptions, type Study, type Variant, type VariantSource } from '../../../lib/tools/study/index.js'
+import type { Study, Variant, VariantSource } from '../../../lib/tools/study/index.js'
 import { validateCluster } from '../chaos/experiment-cluster.js'
 import type { StudyHost } from './study-host.js'
 
@@ -30,10 +29,6 @@ export async function createSimulatorHost(
   jobs = availableParallelism()
 ): Promise<StudyHost> {
   for (const { experiment } of study.variants) await validateForSimulator(experiment)
-  rejectIgnoredOptions(study, name => {
-    const value = fixedSimulatorValueOf(name)
-    return value && `the simulator always uses \`${value}\`: add --threads`
-  })
   tuneForShortSimulations()
   const pool = new SeedPool({ threads: Math.min(jobs, runCount), worker: seedPoolUrl })
   const module = seedModuleUrlOf('study')

@@ -50,7 +50,6 @@ interface Overload {
   readonly text: string
   readonly fromMs: number
   readonly untilMs: number
-  readonly isStall: boolean
 }
 
 /** Watches until the signal is aborted. The function that this returns lists the overloads so far. */
@@ -65,8 +64,7 @@ export function watchForOverload(signal: AbortSignal): () => readonly Overload[]
         overloads.push({
           text: 'spent most of its time waiting for a core',
           fromMs: window.sinceMs,
-          untilMs: nowMs,
-          isStall: false
+          untilMs: nowMs
         })
       window = { sinceMs: nowMs, read: startMeter(threadWaitedMs) }
     }
@@ -74,8 +72,7 @@ export function watchForOverload(signal: AbortSignal): () => readonly Overload[]
       overloads.push({
         text: `stood still for ${formatDuration(nowMs - lastMs)}`,
         fromMs: lastMs,
-        untilMs: nowMs,
-        isStall: true
+        untilMs: nowMs
       })
     overloads.splice(0, overloads.length - overloadsMax)
     lastMs = nowMs

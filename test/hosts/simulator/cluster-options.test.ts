@@ -18,5 +18,6 @@ for (const options of [
     const cluster = { nodes: 1, stores: 1, ...options }
     const steps = [{ apply: configMap }, { expect: { get: 'nodes', condition: 'Ready', count: cluster.nodes } }]
     const experiment = readExperiment('x.yaml', JSON.stringify({ cluster, steps }), () => '')
-    t.hasStrict(await runInSimulator(experiment, { seed: 1 }), { result: 'passed', errors: [] })
+    const { result, errors } = await runInSimulator(experiment, { seed: 1 })
+    t.strictSame([result, errors], ['passed', []])
   })

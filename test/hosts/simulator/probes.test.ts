@@ -73,18 +73,18 @@ t.test('a probe warns that the pods of a rollout listened at once', { skip: skip
     { patch: 'daemonset/web', with: { spec: { template: { metadata: { labels: { version: 'two' } } } } } },
     { wait: '5s' }
   ]
-  t.match((await runExperiment([webProbe], steps)).warnings.join(), /listened at once/)
+  t.match((await runExperiment([webProbe], steps)).warnings.join(), /listen at once/)
 })
 
-t.test('a probe option that the simulator does not support gives an error or a warning', async t => {
+t.test('a probe option that the simulator does not support gives an error', async t => {
   const steps = [{ wait: '100ms' }]
   t.match(
     (await runExperiment([{ call: 'pod/web-*', command: 'true' }], steps)).errors[0],
     /probes\[0\].call: simulated containers run no command/
   )
   t.match(
-    (await runExperiment([{ ...webProbe, body: 'hello' }], steps)).warnings[0],
-    /did not check the port, path, status or body/
+    (await runExperiment([{ ...webProbe, body: 'hello' }], steps)).errors[0],
+    /probes\[0\].body: simulated containers run no server/
   )
 })
 

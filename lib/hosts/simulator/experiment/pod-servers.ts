@@ -17,7 +17,10 @@ import type { StoredObjects } from './stored-objects.js'
 import { respondAsWebhook } from './webhook-server.js'
 
 /** Where a call went, which a real client cannot see. */
-export type CallDestination = { -readonly [Field in 'endpoint' | 'refusal']?: ProbeCallResult[Field] }
+export type CallDestination = { -readonly [Field in 'endpoint' | 'refusal']?: ProbeCallResult[Field] } & {
+  /** The pod that accepted the call, and on which port. */
+  server?: { readonly pod: Pod; readonly port: number }
+}
 
 /** What follows from the active faults, and is computed only once for them. */
 interface FaultEffects {
@@ -91,9 +94,11 @@ export class PodServers implements SimulatedPeers {
     if (pod === undefined) return 'refused'
     const state = node?.isRunning === true ? this.#stateOf(pod, port) : 'stopped'
     if (state === 'paused') return state
-    if (state === 'listening')
-      return (payload.kind === 'fetch' ? respondAsWebhook(payload.request) : undefined) ?? success
     const destination = this.destinations.get(caller.tag)
+    if (state === 'listening') {
+      if (destination !== undefined) destination.server = { pod, port }
+      return (payload.kind === 'fetch' ? respondAsWebhook(payload.request) : undefined) ?? success
+    }
     if (destination !== undefined) destination.refusal = { uid: pod.metadata.uid, state }
     return 'refused'
   }

@@ -16,6 +16,7 @@ import {
 } from '../../../tools/chaos/probe/index.js'
 import type { NodeStates } from './node-states.js'
 import type { CallDestination, PodServers } from './pod-servers.js'
+import type { ServerEvidence } from './server-evidence.js'
 
 const proberAddress = 'root/prober' as Ref<ProberProtocol>
 const supervisor: Ref<{ add(child: { address: string; actor: string; args: ProberArgs; thread: string }): void }> =
@@ -31,21 +32,22 @@ export class ProbeRelay {
   readonly #world: World
   readonly #nodes: NodeStates
   readonly #servers: PodServers
+  readonly #evidence: ServerEvidence
   readonly #client: SimClient
   #isReady = false
   #lastCaller: string | undefined
   #lastTag = 0
 
-  constructor(world: World, nodes: NodeStates, servers: PodServers, args: ProberArgs) {
+  constructor(world: World, nodes: NodeStates, servers: PodServers, evidence: ServerEvidence, args: ProberArgs) {
     this.#world = world
     this.#nodes = nodes
     this.#servers = servers
+    this.#evidence = evidence
     this.#client = world.newClient(`${proberAddress}-relay`, proberAddress)
     this.#client.tell(supervisor, 'add', { address: proberAddress, actor: 'prober', args, thread: proberAddress })
   }
 
-  /** Simulated pods run no server, so the status and the body that the probe expects are not checked. */
-  call({ statuses: _statuses, body: _body, ...probe }: Probe): PendingResult<ProbeCallResult> {
+  call(probe: Probe): PendingResult<ProbeCallResult> {
     const { nodes, faultyLinks } = this.#nodes.current
     const caller = chooseCallerNode(probe.node, nodes, faultyLinks, this.#lastCaller)
     if (typeof caller === 'string') return { done: true, value: failedCall(caller) }
@@ -73,9 +75,15 @@ export class ProbeRelay {
       ? yield* ask(proberAddress, waitMs, 'callService', { probe, node: caller.node, tag })
       : undefined
     this.#servers.destinations.delete(tag)
+    const { server, ...route } = destination
+    const portProblem = server && this.#evidence.portProblemOf(server.pod, server.port)
     if (reply === undefined) pending.error = 'the probe cannot read Services from the API'
-    else if (reply.ok) pending.value = withCaller(probe, { ...reply.value, ...destination }, caller)
-    else pending.error = `${proberAddress} failed (${reply.error.code}): ${reply.error.detail}`
+    else if (portProblem !== undefined) pending.error = portProblem
+    else if (reply.ok) {
+      const startupDoubts = server === undefined ? [] : this.#evidence.startupDoubtsOf(server.pod, server.port)
+      const doubts = [...(reply.value.doubts ?? []), ...startupDoubts]
+      pending.value = withCaller(probe, { ...reply.value, ...route, doubts }, caller)
+    } else pending.error = `${proberAddress} failed (${reply.error.code}): ${reply.error.detail}`
     pending.done = true
   }
 

@@ -33,6 +33,7 @@ import { formatDuration } from '../../../runtime/std/index.js'
 import type { HistoryRecord, TracedObject, TraceRecord } from '../../../runtime/trace/index.js'
 import {
   type ApiCall,
+  type ContainerImage,
   durationMsMax,
   type Experiment,
   ExperimentError,
@@ -40,6 +41,7 @@ import {
   type ExperimentReport,
   ExperimentRun,
   flattenSteps,
+  type Imitation,
   isProberMessage,
   type PendingResult,
   type RecordedHistory,
@@ -50,6 +52,7 @@ import { serveCloudDisks } from './cloud-disks.js'
 import { NodeStates } from './node-states.js'
 import { PodServers } from './pod-servers.js'
 import { ProbeRelay } from './probe-relay.js'
+import { ServerEvidence } from './server-evidence.js'
 import { StoredObjects } from './stored-objects.js'
 import { type ControllerSupervisorLoader, planControllerMachine, startController } from './user-controllers.js'
 
@@ -166,9 +169,10 @@ export class SimulatedHost implements ExperimentHost {
     const podPrefixes = proberArgs?.podPrefixes ?? {}
     const nodes = new NodeStates(this.cluster, Object.keys(podPrefixes))
     const addresses = { podPrefixes, dnsAddress: dnsAddress(networkedEnvironment, config.serviceCidr) }
+    const evidence = (): ServerEvidence => new ServerEvidence(this.#objects.list<Pod>('pods'), simulator)
     const servers = new PodServers(this.cluster, this.#objects, nodes, addresses)
     this.cluster.network.peers = servers
-    this.#startRelay = proberArgs && (() => new ProbeRelay(this.cluster.world, nodes, servers, proberArgs))
+    this.#startRelay = proberArgs && (() => new ProbeRelay(this.cluster.world, nodes, servers, evidence(), proberArgs))
     this.#startMsMax = startMsMax + startElectionTimeoutsMax * (config.electionTimeoutMs ?? 0)
     this.#nodeCount = Object.keys(podPrefixes).length
     this.#apiservers = machines
@@ -350,6 +354,10 @@ export class SimulatedHost implements ExperimentHost {
     // The world takes a millisecond for each second that it moves the clock.
     world.at(world.nowMs + Math.ceil(byMs / 1000), () => Object.assign(advanced, { done: true }))
     return advanced
+  }
+
+  imitations(containers: readonly ContainerImage[]): PendingResult<Imitation[]> {
+    return { done: true, value: containers.map(() => 'simulated') }
   }
 
   probe(probe: Probe): PendingResult<ProbeCallResult> {

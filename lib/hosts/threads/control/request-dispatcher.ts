@@ -6,7 +6,7 @@ import type { KabukiApiRequest } from '../../../kubernetes/apiserver/index.js'
 import type { NewController } from '../../../kubernetes/topology/index.js'
 import type { Question } from '../../../observability/history/why/index.js'
 import type { ClientBatch } from '../../../tools/chaos/clients/index.js'
-import type { ContainerCommand } from '../../../tools/chaos/experiment/index.js'
+import type { ContainerCommand, ContainerImage } from '../../../tools/chaos/experiment/index.js'
 import type { Probe } from '../../../tools/chaos/probe/index.js'
 import type { KabukiApiGroup } from '../kabuki-api-objects/api-group.js'
 import { clusterPid } from '../namespaces/index.js'
@@ -195,6 +195,10 @@ function handleMachineRequest(cluster: ControlledCluster, method: string, params
   switch (method) {
     case 'crashes':
       return { ...cluster.crashes }
+    case 'imitations': {
+      const { containers } = params as { readonly containers: readonly ContainerImage[] }
+      return import('./imitations.js').then(({ imitationsOf }) => imitationsOf(cluster, containers))
+    }
     case 'clock':
     case 'follow':
     case 'skipIdle':

@@ -6,6 +6,7 @@ import { type ConfigReader, isMap } from '../../../kubernetes/object/index.js'
 import { leaderElectionError, storeTimingError } from '../../../kubernetes/topology/index.js'
 import { type ClusterOption, type ClusterOptionName, clusterOptions, durationRangesMs } from './cluster-options.js'
 import { type Experiment, type ExperimentClusterConfig, ExperimentError, formatProblemAt } from './experiment.js'
+import { findServerFields } from './server-fields.js'
 import { readDuration } from './value-parsers.js'
 
 const isText = (value: unknown): boolean => typeof value === 'string'
@@ -71,38 +72,30 @@ function readValue(fields: ConfigReader, name: string, { type }: ClusterOption):
  * Throws an `ExperimentError` that lists the options that give access outside the cluster, each followed by `advice`.
  */
 export function rejectHostAccess(experiment: Experiment, advice: string): void {
-  rejectOptions(experiment, (option, value) => {
+  const problems = findProblems(experiment, (option, value) => {
     const access = hostAccessOf(option, value)
     return access && `${access}: ${advice}`
   })
+  rejectProblems(problems)
 }
 
-/** Throws an ExperimentError that lists the options that the simulator would ignore. */
+/** Throws an ExperimentError that lists the options of the cluster and the probes that the simulator would ignore. */
 export function rejectUnsimulatedOptions(experiment: Experiment, where: 'command' | 'study' | 'browser'): void {
-  rejectOptions(experiment, (option, value) => {
+  const advice = `remove it, or ${where === 'study' ? 'add --threads' : 'use `kabuki chaos run` without --sim'}`
+  const ofCluster = findProblems(experiment, (option, value) => {
     const { simulator } = option
-    const advice = `remove it, or ${where === 'study' ? 'add --threads' : 'use `kabuki chaos run` without --sim'}`
     if (simulator === undefined || hostAccessOf(option, value) !== undefined)
       return `the simulator does not support it: ${advice}`
-    if (typeof simulator === 'object' && (simulator.only ?? value) !== value)
+    if (typeof simulator === 'object' && simulator.only !== value)
       return `the simulator supports only ${simulator.only}: ${advice}`
     return simulator === 'validated' && where === 'browser'
       ? 'a browser does not support it: use `kabuki chaos run --sim`'
       : undefined
   })
-}
-
-export const unsimulatedOptionWarnings = (experiment: Experiment): string[] =>
-  findProblems(experiment, ({ simulator }, value) =>
-    typeof simulator === 'object' && (simulator.uses ?? value) !== value
-      ? `the simulator always uses \`${simulator.uses}\`: to test \`${value}\`, use \`kabuki chaos run\` without --sim`
-      : undefined
+  const ofProbes = findServerFields(experiment, advice).map(({ path, problem }) =>
+    formatProblemAt(experiment, path, problem)
   )
-
-/** Returns the value that the simulator uses for this option whatever the file says, if there is one. */
-export function fixedSimulatorValueOf(name: string): string | undefined {
-  const { simulator }: ClusterOption = clusterOptions[name as ClusterOptionName]
-  return typeof simulator === 'object' ? simulator.uses : undefined
+  rejectProblems([...ofCluster, ...ofProbes])
 }
 
 function hostAccessOf({ hostAccess }: ClusterOption, value: unknown): string | undefined {
@@ -119,7 +112,6 @@ function findProblems(experiment: Experiment, findProblem: FindProblem): string[
   })
 }
 
-function rejectOptions(experiment: Experiment, findProblem: FindProblem): void {
-  const problems = findProblems(experiment, findProblem)
+function rejectProblems(problems: readonly string[]): void {
   if (problems.length > 0) throw new ExperimentError(problems.join('\n'))
 }

@@ -35,8 +35,8 @@ export interface ExperimentHost {
   ): PendingResult<ApiResult<unknown>>
   topology(query: TopologyQuery): PendingResult<FaultTopology>
   /**
-   * Injects a fault that belongs to this run. A fault such as `heal` ends only those. `path` is that of the fault's step.
-   * The repairs at the end of a run have none.
+   * Injects a fault that belongs to this run. A fault such as `heal` ends only those. `path` is that of the fault's
+   * step. The repairs at the end of a run have none.
    */
   inject(fault: Fault, path?: string): PendingResult<Injected>
   /** Lists the faults of this run. */
@@ -54,6 +54,8 @@ export interface ExperimentHost {
   /** Answers as `kabuki why` does. It fails if the record has no change of the object. */
   why?(target: string, namespace: string): PendingResult<Explanation>
   history?(): PendingResult<RecordedHistory>
+  /** Says how the cluster imitates each of these containers, or null if it runs their own program. */
+  imitations(containers: readonly ContainerImage[]): PendingResult<readonly (Imitation | null)[]>
   /** Calls a Service once, from inside the cluster. */
   probe(probe: Probe): PendingResult<ProbeCallResult>
   /** Returns when an object of that kind last changed, if the host knows that and no fault can have hit the API. */
@@ -80,6 +82,13 @@ export interface ExperimentHost {
   exec?(command: ContainerCommand): PendingResult<ContainerCommandResult>
   /** Has a long-lived process in a container perform operations. This is present if `exec` is. */
   perform?(batch: ClientBatch): PendingResult<ClientBatchResult>
+}
+
+export type Imitation = 'stand-in' | 'simulated'
+
+export interface ContainerImage {
+  readonly image: string
+  readonly runtimeClassName: string | undefined
 }
 
 export type FactsFollower = (listener: (address: string, facts: ActorFacts | undefined) => void) => () => void

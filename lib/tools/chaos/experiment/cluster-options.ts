@@ -18,9 +18,8 @@ export interface ClusterOption {
    * How the simulator supports the option. If this is absent, the simulator rejects the option.
    * - `validated`: it is supported once the CLI has validated it, which a browser cannot do.
    * - `only`: just this one value is supported.
-   * - `uses`: every value is accepted, but the simulator uses this one and warns about any other.
    */
-  readonly simulator?: 'always' | 'validated' | { readonly only?: string; readonly uses?: string }
+  readonly simulator?: 'always' | 'validated' | { readonly only: string }
   /**
    * Describes how the option gives access outside the cluster. Such an option needs the consent of the person who runs
    * the file.
@@ -66,8 +65,8 @@ export const clusterOptions = {
   proxyMode: { type: ['userspace', 'iptables', 'ipvs-rr', 'ipvs-lc', 'ipvs-dh', 'ipvs-sh'], simulator: 'always' },
   seed: { type: { min: 0, max: 2 ** 32 - 1 }, simulator: 'always' },
   threads,
-  nodeThreads: { ...threads, simulator: { uses: 'each' } },
-  controllerThreads: { ...threads, simulator: { uses: 'one' } },
+  nodeThreads: { ...threads, simulator: { only: 'each' } },
+  controllerThreads: { ...threads, simulator: { only: 'one' } },
   runtime: { type: ['stand-in', 'simulated', 'runc'], simulator: { only: 'simulated' } },
   unknownImages: { type: ['fail', 'simulate'], simulator: { only: 'simulate' } },
   controllers: { type: 'list', simulator: 'validated' },

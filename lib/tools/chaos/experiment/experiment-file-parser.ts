@@ -151,8 +151,9 @@ export function nearestLine(lines: ReadonlyMap<string, number>, text: string): n
 
 function readSimulator(fields: ConfigReader): Experiment['simulator'] {
   const options = {
-    listenAfterMs: readDuration(fields, 'listenAfter') ?? 0,
-    hasCloudDisks: fields.flag('cloudDisks', false)
+    listenAfterMs: readDuration(fields, 'listenAfter'),
+    hasCloudDisks: fields.flag('cloudDisks', false),
+    assumesPorts: fields.flag('assumePorts', false)
   }
   fields.endWithChoices()
   return options

@@ -20,7 +20,7 @@ export interface Experiment {
    */
   readonly sharedClusterNote?: string
   /** If this is present, the experiment runs only in the simulator. */
-  readonly simulator?: { readonly listenAfterMs: number; readonly hasCloudDisks: boolean } | undefined
+  readonly simulator?: SimulatorModel | undefined
   /** If true, the report has a `timeline` for the HTML page and the history. */
   readonly recordsTimeline?: boolean
   /** If true, the report has the cluster's `history`, so that the run can be compared with others. */
@@ -43,6 +43,14 @@ export interface Experiment {
   readonly eventually: readonly (ExperimentAssertion & { readonly withinMs: number })[]
   /** The line of the field at that path, or of the nearest enclosing field. */
   lineOf(path: string): number
+}
+
+export interface SimulatorModel {
+  /** If this is undefined, containers listen at once, and nothing says that the real ones do. */
+  readonly listenAfterMs: number | undefined
+  readonly hasCloudDisks: boolean
+  /** If true, a pod listens on every target port, even if it does not declare it. */
+  readonly assumesPorts: boolean
 }
 
 /**

@@ -3,15 +3,17 @@
 
 export { ExperimentApiClient } from './api-client.js'
 export { isProberMessage } from './call-tracer.js'
-export { fixedSimulatorValueOf, rejectHostAccess, rejectUnsimulatedOptions } from './cluster-field-parser.js'
+export { rejectHostAccess, rejectUnsimulatedOptions } from './cluster-field-parser.js'
 export type {
   AdvanceResult,
   ApiCall,
   ContainerCommand,
   ContainerCommandResult,
+  ContainerImage,
   ControllerCrash,
   ExperimentHost,
   FactsFollower,
+  Imitation,
   PendingResult,
   RecordedHistory,
   RunningCommand
@@ -62,6 +64,7 @@ export { adaptToSharedCluster } from './reuse-dashboard-cluster.js'
 export { ExperimentRun, rejectCommands, rejectWorkload, tickMs } from './run-experiment.js'
 export type { RunHistory } from './run-history.js'
 export { findEndpointPods } from './selected-pods.js'
+export { serverFieldsOf } from './server-fields.js'
 export type { FileLoader } from './step-parser.js'
 export { describeUnhealthyPods } from './unhealthy-pods.js'
 export { checkHistory } from './workload/checks/check-history.js'

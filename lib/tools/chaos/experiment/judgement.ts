@@ -20,7 +20,7 @@ export interface JudgeOptions {
   readonly replay: string
   /** Says how kabuki or its machine failed during the run, if one did. */
   readonly disturbance?: string | undefined
-  /** Says how the machine stood still, or kabuki crashed, at a time when that can have delayed a failover. */
+  /** Says how the machine was too busy, or kabuki crashed, at a time when that can have delayed a failover. */
   readonly stall?: string | undefined
   /**
    * True if the disturbance ended long before the run did. It then cannot explain why a workload or a drain was still
@@ -89,13 +89,10 @@ function withChain(finding: Finding, { diagnosis }: ExperimentReport): Finding {
   return lost === undefined ? finding : { ...finding, lostPod: { pod: lost.pod, steps: lost.steps } }
 }
 
-const describeHiddenLoss = (disturbance: string): string =>
-  `${disturbance}, which can delay a failover and hide a loss of data: run it again`
-
 /** An anomaly is real whatever the machine did, but its absence after a stall proves nothing. */
 export function judgeExperiment(report: ExperimentReport, options: JudgeOptions): JudgedReport {
   if (options.stall === undefined || report.workload?.result !== 'passed') return judgeChecks(report, options)
-  const doubt = describeHiddenLoss(options.stall)
+  const doubt = `${options.stall}, which can delay a failover and hide a loss of data: run it again`
   const workload = { ...report.workload, result: 'unknown' as const, summary: doubt, doubt }
   const checks = report.checks.map(check =>
     check.group === 'workload' ? { ...check, result: 'skipped' as const, detail: '' } : check
@@ -144,8 +141,6 @@ function judgeChecks(
       `${name}: ${judgement.result === 'passed' ? 'an accepted' : 'a'} step failed, so the later steps did not run`
     )
   if (judgement.result === 'failed') warnings.push(...doubts.map(doubt => `${name}: ${doubt}`))
-  if (disturbance !== undefined && report.workload?.result === 'passed')
-    warnings.push(`${name}: ${describeHiddenLoss(disturbance)}`)
   const errors = judgement.result === 'failed' ? [] : [...report.errors, ...doubts]
   return { ...report, ...judgement, checks, warnings, errors, ...(isDisturbed && { isDisturbed }) }
 }

@@ -11,16 +11,27 @@ import {
 } from '../../../faults/index.js'
 import { listenAfterAnnotation } from '../../../kubernetes/container-environment/index.js'
 import { healthOf } from '../../../kubernetes/health/index.js'
+import type { Pod } from '../../../kubernetes/kinds/index.js'
 import { firstNames, formatDuration, parseDuration } from '../../../runtime/std/index.js'
 import { isTransientHook } from '../../manifests/index.js'
 import { describeApiError, type ExperimentApiClient, selectionOf } from './api-client.js'
 import { awaitResult, type ExperimentHost, ExperimentRunError, sleep, type Task } from './cluster-interface.js'
 import type { ConditionObserver } from './condition-observer.js'
 import { type ConditionResult, isHealthy } from './expected-condition.js'
-import { type ActionStep, durationMsMax, type Experiment, flattenSteps, type Manifest } from './experiment.js'
+import {
+  type ActionStep,
+  durationMsMax,
+  type Experiment,
+  flattenSteps,
+  type Manifest,
+  type ProbeWithBounds
+} from './experiment.js'
+import { findImitations } from './imitated-pods.js'
 import { install, isWebhookConfiguration } from './installer.js'
 import type { OwnControllers } from './own-controllers.js'
 import type { ExperimentProber } from './prober.js'
+import { findEndpointPods } from './selected-pods.js'
+import { describeUncheckedField, serverFieldsOf } from './server-fields.js'
 import type { StepExecutor } from './step-executor.js'
 import { pathInFault } from './step-parser.js'
 import { describeUnhealthyPods } from './unhealthy-pods.js'
@@ -91,9 +102,10 @@ export function* prepare(experiment: Experiment, context: ExperimentContext, war
   }
   // A pod without a readiness probe is ready before it listens, and the nodes' rules follow a moment later.
   if (experiment.simulator !== undefined)
-    yield* sleep(host, longestStartMs(experiment.manifests, experiment.simulator.listenAfterMs) + rulesLagMs)
+    yield* sleep(host, longestStartMs(experiment.manifests, experiment.simulator.listenAfterMs ?? 0) + rulesLagMs)
   yield* checkTargets(context.host, earlySteps, true)
   for (const prober of probers) {
+    yield* checkServer(context, prober.probe)
     const reason = yield* prober.awaitResponse(Math.max(probeReadyTimeoutMs, experiment.readyWithinMs / 3))
     if (reason !== undefined)
       throw new ExperimentRunError(
@@ -123,6 +135,18 @@ function* checkProbeNodes(host: ExperimentHost, { probes }: Experiment): Task<vo
         `${path}.node`
       )
   }
+}
+
+/** A simulated container gives the same response to every request, on threads as in the simulator. */
+function* checkServer({ host, objects: client }: ExperimentContext, { call, path }: ProbeWithBounds): Task<void> {
+  if (typeof call === 'string' || call.command !== undefined) return
+  const [field] = serverFieldsOf(call)
+  if (field === undefined) return
+  const pods = (yield* findEndpointPods(client, call.name, call.namespace)) as unknown as Pod[]
+  const imitations = [...(yield* findImitations(host, pods)).values()]
+  if (!imitations.some(containers => containers.every(imitation => imitation === 'simulated'))) return
+  const problem = describeUncheckedField(field, 'remove it, or run the real image with the runtime runc')
+  throw new ExperimentRunError(problem, `${path}.${field.name}`)
 }
 
 function* checkTargets(host: ExperimentHost, steps: readonly ActionStep[], isPodPass: boolean): Task<void> {

@@ -18,7 +18,6 @@ import type { ObjectSelection } from './expected-condition.js'
 import type { ActionStep, Experiment, ProbeWithBounds } from './experiment.js'
 import type { Disruption } from './step-executor.js'
 import { SampleRecorder } from './timeline.js'
-import { isBounded } from './value-parsers.js'
 
 /** The ConfigMap that the `api/write` probe writes to. It is deleted at the end of the run. */
 export const probeObject: ObjectSelection = {
@@ -57,16 +56,13 @@ export class ExperimentProber {
   /** How many of the disruptions have been recorded in the statistics. */
   #recordedCount = 0
   #writes = 0
-  /** True if the experiment says how its simulated servers behave. */
-  readonly #hasModel: boolean
   #target: ProbeWithBounds['call']
 
   constructor(host: ExperimentHost, probe: ProbeWithBounds, experiment?: Pick<Experiment, 'probes' | 'simulator'>) {
-    this.#hasModel = experiment?.simulator !== undefined
     this.#host = host
     this.probe = probe
     this.stats = new OutageTracker(probe.everyMs)
-    this.samples = new SampleRecorder(probe.name, this.#hasModel ? experiment?.probes.length : 1)
+    this.samples = new SampleRecorder(probe.name, experiment?.simulator === undefined ? 1 : experiment.probes.length)
     this.#target = probe.call
   }
 
@@ -88,25 +84,10 @@ export class ExperimentProber {
 
   /** Returns warnings about what the probe could not detect in a run with these steps. */
   warnings(steps: readonly ActionStep[], clock?: RunClock): string[] {
-    const { name, call, latencyMs } = this.probe
+    const { name, call } = this.probe
     const warnings = [...this.stats.report(clock).warnings]
     const actions = steps.flatMap(step => (step.verb === 'fault' ? [step.fault.action] : []))
     if (typeof call !== 'string') warnings.push(...pauseWarnings(call, actions))
-    if (this.#host.name === 'simulator') {
-      const mayChange = !this.#hasModel && steps.some(({ verb }) => verb === 'apply' || verb === 'patch')
-      if (typeof call !== 'string' && (mayChange || call.path !== '/' || (call.statuses ?? call.body) !== undefined))
-        warnings.push(
-          'the simulator runs no server, so it did not check the port, path, status or body: also use `kabuki chaos run` without --sim'
-        )
-      if (typeof call !== 'string' && mayChange)
-        warnings.push(
-          'simulated containers listened at once: to test readiness probes, add `simulator: { listenAfter: 3s }`'
-        )
-      if (latencyMs.some(({ bounds }) => isBounded(bounds)))
-        warnings.push(
-          'latency in the simulator does not include the time that a server computes: also use `kabuki chaos run` without --sim'
-        )
-    }
     return warnings.map(warning => `${name}: ${warning}`)
   }
 
@@ -141,9 +122,11 @@ export class ExperimentProber {
       readonly task: Task<ProbeCallResult>
       response?: ProbeCallResult | undefined
     }[] = []
+    const isIdle = (): boolean => pendingCalls.length === 0 && this.#recordedCount === disruptions.length
     let isAfterSkip = false
     for (let dueMs = 0; pendingCalls.length > 0 || !isFinished(); yield) {
-      while (pendingCalls.length === 0 && this.#host.nowMs() - startedMs < dueMs - 0.5 && !isFinished()) yield
+      // A fault is recorded at once, because its end would otherwise be noticed only at the next call.
+      while (isIdle() && this.#host.nowMs() - startedMs < dueMs - 0.5 && !isFinished()) yield
       const atMs = Math.round(this.#host.nowMs() - startedMs)
       if (isSkippingTime?.() === true) isAfterSkip = true
       else if (atMs >= dueMs && !isFinished()) {

@@ -5,9 +5,8 @@
 
 import type { FaultRecord } from '../../../faults/index.js'
 import { formatDuration } from '../../../runtime/std/index.js'
-import { callsMin, plainClock, type RunClock, toClusterMs } from '../probe/index.js'
+import { type ProbeReport, plainClock, type RunClock, toClusterMs } from '../probe/index.js'
 import { ExperimentApiClient } from './api-client.js'
-import { unsimulatedOptionWarnings } from './cluster-field-parser.js'
 import { type ExperimentHost, ExperimentRunError, runConcurrently, sleep, type Task } from './cluster-interface.js'
 import { ConditionObserver } from './condition-observer.js'
 import { hasChecks, hasFaultsWithoutProbes, nothingCheckedMessage } from './detect-experiment-without-checks.js'
@@ -34,6 +33,7 @@ import { checkProbeBounds, type ExperimentCheck, type ExperimentReport, isFailed
 import { claimObjects, deleteObjects } from './reuse-dashboard-cluster.js'
 import { type RunHistory, readRunHistory } from './run-history.js'
 import { StepExecutor } from './step-executor.js'
+import { doubtsAboutBounds } from './undecided-bounds.js'
 import { WorkloadRunner } from './workload/workload-runner.js'
 
 /** How often a host resumes a run. */
@@ -184,20 +184,14 @@ export class ExperimentRun {
     const { host, executor, probers } = this.#context
     if (executor.interference !== undefined) errors.push(executor.interference)
     const clock = this.#clock()
-    const notes = [
-      ...this.#unfiredRuleNotes(),
-      ...(sharedClusterNote === undefined || this.#startedMs === undefined ? [] : [sharedClusterNote])
-    ]
+    const notes = sharedClusterNote === undefined || this.#startedMs === undefined ? [] : [sharedClusterNote]
     const probes =
       this.#startedMs === undefined
         ? []
         : probers.map(({ probe, stats }) => ({ name: probe.name, ...stats.report(clock) }))
-    const bounds = probers.flatMap(({ probe }, index) =>
-      checkProbeBounds(probe, this.#experiment.lineOf(probe.path), errors.length > 0 ? undefined : probes[index])
-    )
+    const { bounds, doubts } = this.#checkBounds(errors.length > 0 ? [] : probes)
     const steps = flattenSteps(this.#experiment.steps)
     const warnings = [
-      ...(host.name === 'simulator' ? unsimulatedOptionWarnings(this.#experiment) : []),
       ...this.#installWarnings,
       ...controllers.warnings,
       ...controllerFailures,
@@ -211,23 +205,18 @@ export class ExperimentRun {
     const { workload, timeline } = this.#checkWorkload()
     const checks = [...this.checks, ...bounds]
     warnings.push(...(workload?.warnings.map(warning => `workload: ${warning}`) ?? []))
-    // A check that failed is a verdict, even if the workload has none.
-    if (workload?.result === 'unknown' && checks.every(check => check.result !== 'failed'))
-      errors.push(formatProblemAt(this.#experiment, 'workload', workload.summary))
-    const isPass = errors.length === 0 && checks.every(check => check.result !== 'failed')
+    if (workload?.result === 'unknown') doubts.push(formatProblemAt(this.#experiment, 'workload', workload.summary))
+    // A check that failed is a verdict, even if another has none. A study may compare runs in which a rule never fires.
+    const hasFailed = checks.some(check => check.result === 'failed')
+    const unfired = this.#describeUnfiredRules()
+    if (hasFailed || this.#experiment.isStudy === true) notes.unshift(...unfired)
+    else doubts.push(...unfired)
+    if (!hasFailed) errors.push(...doubts)
+    const isPass = errors.length === 0 && !hasFailed
     const needsCheck = isPass && this.#experiment.isStudy !== true
     if (needsCheck && bounds.length === 0 && this.#health.count === 0 && !hasChecks(this.#experiment))
       (hasFaultsWithoutProbes(this.#experiment) ? errors : notes).push(nothingCheckedMessage)
-    for (const [index, { probe }] of probers.entries())
-      if (isPass && (probes[index]?.calls ?? 0) < callsMin && checkProbeBounds(probe, 0, undefined).length > 0)
-        errors.push(
-          formatProblemAt(
-            this.#experiment,
-            probe.path,
-            'the run ended before its second call: lower `every`, or add a `wait` step'
-          )
-        )
-    const result = errors.length > 0 ? 'error' : checks.some(check => check.result === 'failed') ? 'failed' : 'passed'
+    const result = errors.length > 0 ? 'error' : hasFailed ? 'failed' : 'passed'
     const tookMs = this.#elapsedMs()
     const measures = this.#measurer.results(this.#startedMs ?? 0, clock)
     this.report = resolvePrivateText(this.#context.host, {
@@ -252,6 +241,22 @@ export class ExperimentRun {
       warnings,
       errors
     })
+  }
+
+  /** A probe's bounds are skipped if it has no report. So is each bound that has no verdict. */
+  #checkBounds(reports: readonly ProbeReport[]): { readonly bounds: ExperimentCheck[]; readonly doubts: string[] } {
+    const isSimulated = this.#context.host.name === 'simulator'
+    const bounds: ExperimentCheck[] = []
+    const doubts: string[] = []
+    for (const [index, probe] of this.#experiment.probes.entries()) {
+      const report = reports[index]
+      const reasons = report === undefined ? [] : doubtsAboutBounds(probe, report, isSimulated)
+      const checks = checkProbeBounds(probe, this.#experiment.lineOf(probe.path), report)
+      for (const [position, check] of checks.entries())
+        bounds.push((reasons[position] ?? []).length > 0 ? { ...check, result: 'skipped', detail: '' } : check)
+      for (const reason of new Set(reasons.flat())) doubts.push(formatProblemAt(this.#experiment, probe.path, reason))
+    }
+    return { bounds, doubts }
   }
 
   *#readHistory(): Task<void> {
@@ -418,7 +423,7 @@ export class ExperimentRun {
     yield* deleteObjects([...this.#claimed, ...(this.#context.workload?.context.pods.created ?? [])], this.#context)
   }
 
-  #unfiredRuleNotes(): string[] {
+  #describeUnfiredRules(): string[] {
     const unfired = new Set(this.#faults?.filter(({ hits }) => hits === 0).map(({ id }) => id))
     const injections = this.#context.executor.injections.filter(({ response }) => unfired.has(response.value?.id ?? ''))
     return injections.map(({ step }) =>

@@ -176,7 +176,7 @@ export class StepExecutor {
       const isIsolation = ['partition', 'cut'].includes(step.fault.action) && step.fault.targets.length === 1
       const { targets } = response.value
       const traits = {
-        isPowerLoss: isPowerLoss(step.fault),
+        unpowered: isPowerLoss(step.fault) ? targets.map(name => name.replace(/\/.*/, '')) : undefined,
         lost: lostSideOf(step.fault, targets),
         ...(isIsolation && { isolated: targets })
       }

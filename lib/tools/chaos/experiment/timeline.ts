@@ -18,7 +18,8 @@ export interface FaultPeriod {
   readonly untilMs: number
   /** True for a step that injects no fault. */
   readonly isOtherStep?: boolean
-  readonly isPowerLoss?: boolean
+  /** The machines that lost their power. This is present only for a power loss. */
+  readonly unpowered?: readonly string[] | undefined
   /** True if the experiment relies on a failover during the fault, and none was seen. */
   readonly isFailoverMissing?: boolean
   /** The machines or pods that the fault cut off from all others. */

@@ -1,6 +1,7 @@
 // Defines a probe: what is called, from which node, and which responses count as a success.
 
 import type { Backend } from './backend-pod-tracker.js'
+import type { ProbeDoubt } from './doubts.js'
 
 /** The ways into a Service from outside the cluster. */
 export const serviceEntries = ['ingress', 'loadBalancer', 'nodePort'] as const
@@ -59,12 +60,12 @@ export interface ProbeCallResult {
   /** The client's node. */
   readonly node?: string
   readonly port?: number
+  /** The HTTP status of the response, even if the call failed because of it. */
   readonly status?: number
-  /** Whether the call failed because of a 5xx status. */
-  readonly isServerError?: boolean
   readonly backends?: readonly Backend[]
   /** Warnings about failures that a real client could see, but that this call could not detect. */
   readonly warnings?: readonly string[]
+  readonly doubts?: readonly ProbeDoubt[]
 }
 
 export const probeIntervalMs = 100
@@ -79,6 +80,8 @@ export const probeTimeoutMs = 1_000
 export const inFlightCallsMax = 60
 /** The status of a reply that is not HTTP. */
 export const nonHttpStatus = 0
+
+export const isClientError = (status = 0): boolean => status >= 400 && status < 500
 
 export const failedCall = (why: string): ProbeCallResult => ({ isAnswered: false, why })
 

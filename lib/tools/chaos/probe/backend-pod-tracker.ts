@@ -2,6 +2,7 @@
 
 import type { Container, Pod, Service } from '../../../kubernetes/kinds/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
+import { couldBeWorse, type ProbeDoubt } from './doubts.js'
 import { servingContainerOf, targetPortOf } from './probed-service-lookup.js'
 
 export interface Backend {
@@ -17,15 +18,17 @@ export interface Backend {
 
 const backendsMax = 500
 
-const warnings = {
-  stopped:
-    'a pod without a preStop hook was stopped. Calls can fail for up to a second then, even if none did here: add a preStop sleep',
-  started:
-    'a pod was started without a readiness probe on a port. Stand-ins and simulated containers listen at once, but a real server ' +
-    'loses calls until it does: add such a probe, or use --runtime runc'
-}
+const stoppedWarning =
+  'a pod without a preStop hook was stopped. Calls can fail for up to a second then, even if none did here: add a preStop sleep'
 
-const checksPort = ({ readinessProbe, startupProbe }: Container): boolean =>
+/** `alternative` says how to learn when the pod would listen. */
+export const skippedStartupDoubt = (alternative: string): ProbeDoubt =>
+  couldBeWorse(
+    'a pod was started without a readiness probe on a port. Stand-ins and simulated containers listen at once, but a real server ' +
+      `loses calls until it does: add such a probe, or ${alternative}`
+  )
+
+export const checksPort = ({ readinessProbe, startupProbe }: Container): boolean =>
   [readinessProbe, startupProbe].some(probe => probe !== undefined && probe.exec === undefined)
 
 function selects({ metadata, spec }: Service, pod: Pod): boolean {
@@ -74,12 +77,13 @@ function backendOf({ metadata, spec, status }: Pod, servers: readonly Container[
 }
 
 export function backendWarnings(before: readonly Backend[], after: readonly Backend[]): string[] {
-  const previous = new Map(before.map(backend => [backend.uid, backend]))
   const remainingUids = new Set(after.map(({ uid }) => uid))
-  return [
-    ...(before.some(({ uid, isReady, hasPreStop }) => isReady && !hasPreStop && !remainingUids.has(uid))
-      ? [warnings.stopped]
-      : []),
-    ...(after.some(({ uid, skipsStartup }) => skipsStartup && !previous.has(uid)) ? [warnings.started] : [])
-  ]
+  const wasStopped = before.some(({ uid, isReady, hasPreStop }) => isReady && !hasPreStop && !remainingUids.has(uid))
+  return wasStopped ? [stoppedWarning] : []
+}
+
+export function backendDoubts(before: readonly Backend[], after: readonly Backend[]): ProbeDoubt[] {
+  const previousUids = new Set(before.map(({ uid }) => uid))
+  const wasStarted = after.some(({ uid, skipsStartup }) => skipsStartup && !previousUids.has(uid))
+  return wasStarted ? [skippedStartupDoubt('use --runtime runc')] : []
 }

@@ -5,6 +5,7 @@ export {
   callsMin,
   failedCall,
   inFlightCallsMax,
+  isClientError,
   type Probe,
   type ProbeCallResult,
   parsePodProbe,
@@ -15,17 +16,19 @@ export {
   timedOutCall,
   withBaseline
 } from './availability-probe.js'
-export { backendsOf } from './backend-pod-tracker.js'
+export { backendsOf, checksPort, skippedStartupDoubt } from './backend-pod-tracker.js'
 export { type CallerNode, type ChosenCaller, chooseCallerNode, withCaller } from './caller-node.js'
 export { chooseClientPod } from './client-pod.js'
+export { couldBeWorse, type ProbeDoubt } from './doubts.js'
 export { percentiles } from './latency-histogram.js'
+export { listeningPortsOf } from './listening-ports.js'
 export { hasSkippedCalls, OutageTracker, type ProbeReport } from './outage-tracker.js'
 export { chooseCommandTarget, evaluateCommandResult } from './pod-command-probe.js'
 export {
+  bypassedPolicyNotes,
   containersNeededFor,
   noEndpointMessage,
   pauseWarnings,
-  policyWarnings,
   resolveProbePort,
   type ServiceView,
   servingContainerOf

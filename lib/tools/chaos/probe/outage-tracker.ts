@@ -7,7 +7,8 @@
 
 import { firstNames } from '../../../runtime/std/index.js'
 import { type ProbeCallResult, probeIntervalMs } from './availability-probe.js'
-import { type Backend, backendWarnings } from './backend-pod-tracker.js'
+import { type Backend, backendDoubts, backendWarnings } from './backend-pod-tracker.js'
+import { couldBeWorse, type ProbeDoubt } from './doubts.js'
 import { type FailurePeriod, FailurePeriods, type NumberedOutage } from './failure-periods.js'
 import { type Latency, LatencyHistogram } from './latency-histogram.js'
 import { plainClock, skipsOf, totalAdvanceMs } from './run-clock.js'
@@ -50,7 +51,9 @@ export interface ProbeReport {
   readonly latencyMs: Latency | null
   /** The nodes from which calls were made, in the order of their first call. */
   readonly nodes: readonly string[]
+  /** These include the texts of the doubts. */
   readonly warnings: readonly string[]
+  readonly doubts: readonly ProbeDoubt[]
 }
 
 interface FaultPeriod {
@@ -88,6 +91,7 @@ export class OutageTracker {
   readonly #latency = new LatencyHistogram()
   readonly #nodes = new Set<string>()
   readonly #warnings = new Set<string>()
+  readonly #doubtsByText = new Map<string, ProbeDoubt>()
   #backends: readonly Backend[] | undefined
   #degraded: ProbeReport['degraded'] = null
   #callsBeforeFailure = 0
@@ -98,10 +102,12 @@ export class OutageTracker {
     this.#periods = new FailurePeriods(everyMs)
   }
 
-  /** Records the warnings and backend pods of a call, without counting the call. */
-  observe({ backends, warnings = [] }: ProbeCallResult): void {
-    const changes = backends && this.#backends ? backendWarnings(this.#backends, backends) : []
-    for (const warning of [...warnings, ...changes]) this.#warnings.add(warning)
+  /** Records the warnings, doubts and backend pods of a call, without counting the call. */
+  observe({ backends, warnings = [], doubts = [] }: ProbeCallResult): void {
+    const before = this.#backends ?? backends ?? []
+    const after = backends ?? before
+    for (const warning of [...warnings, ...backendWarnings(before, after)]) this.#warnings.add(warning)
+    for (const doubt of [...doubts, ...backendDoubts(before, after)]) this.#doubtsByText.set(doubt.text, doubt)
     this.#backends = backends ?? this.#backends
   }
 
@@ -183,7 +189,9 @@ export class OutageTracker {
     const skips = skipsOf(clock)
     const pausedMs = skips.reduce((sum, { atMs, untilMs }) => sum + untilMs - atMs, 0)
     const expectedCalls = Math.floor((this.#lastCallMs - pausedMs) / this.#intervalMs)
-    const overloadWarning = `only ${this.#calls} of ${expectedCalls} ${skippedCallsText}`
+    const doubts = [...this.#doubtsByText.values(), ...this.#missedFaultDoubts()]
+    if (this.#calls < startedShareMin * expectedCalls)
+      doubts.push(couldBeWorse(`only ${this.#calls} of ${expectedCalls} ${skippedCallsText}`))
     return {
       calls: this.#calls,
       answered: this.#succeeded,
@@ -197,20 +205,21 @@ export class OutageTracker {
       degraded: this.#degraded,
       latencyMs: this.#latency.report(),
       nodes: [...this.#nodes],
-      warnings: [
-        ...this.#warnings,
-        ...this.#missedWarnings(),
-        ...(this.#calls < startedShareMin * expectedCalls ? [overloadWarning] : [])
-      ]
+      warnings: [...this.#warnings, ...doubts.map(({ text }) => text)],
+      doubts
     }
   }
 
-  #missedWarnings(): string[] {
+  #missedFaultDoubts(): ProbeDoubt[] {
     const missed = this.#faults.filter(({ isProbed, atMs, untilMs }) => !isProbed && untilMs > atMs + instantFaultMs)
     const names = [...new Set(missed.map(({ text }) => `\`${text}\``))]
     return names.length === 0
       ? []
-      : [`no call was made during ${firstNames(names, listedMissedFaultsMax)}: lower the probe's \`every\``]
+      : [
+          couldBeWorse(
+            `no call was made during ${firstNames(names, listedMissedFaultsMax)}: lower the probe's \`every\``
+          )
+        ]
   }
 
   #storeOutage(outage: NumberedOutage): void {
@@ -234,7 +243,7 @@ export class OutageTracker {
 
 const withoutNumbers = ({ firstCall: _firstCall, lastCallMs: _lastCallMs, ...outage }: NumberedOutage): Outage => outage
 
-const skippedCallsText = 'calls were started, because this machine is too busy: the figures may be wrong'
+const skippedCallsText = 'calls were started, because this machine is too busy: run it again'
 
 export const hasSkippedCalls = ({ warnings }: ProbeReport): boolean =>
   warnings.some(warning => warning.endsWith(skippedCallsText))

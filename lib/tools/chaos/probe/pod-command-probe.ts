@@ -6,6 +6,7 @@ import type { Outcome } from '../../../runtime/actor/index.js'
 import { markPrivate } from '../../../runtime/trace/index.js'
 import { failedCall, type Probe, type ProbeCallResult, probeTimeoutMs, timedOutCall } from './availability-probe.js'
 import { chooseClientPod } from './client-pod.js'
+import { couldBeBetter, type ProbeDoubt } from './doubts.js'
 
 const reasonLengthMax = 120
 
@@ -13,7 +14,7 @@ interface CommandTarget {
   readonly node: string
   readonly pod: string
   readonly container: string
-  readonly warnings: readonly string[]
+  readonly doubts: readonly ProbeDoubt[]
 }
 
 /** Returns an error message if no pod matches. Pods on the nodes in `withoutKubelet` are chosen last. */
@@ -25,15 +26,15 @@ export function chooseCommandTarget(
   const pod = chooseClientPod(probe, pods, withoutKubelet)
   if (typeof pod === 'string') return pod
   const node = pod.spec.nodeName ?? ''
-  const warning =
+  const doubt =
     `calls failed because the kubelet of ${node} could not run the command, even if the server was available: ` +
     'run a matching pod on another node'
-  const warnings = withoutKubelet.includes(node) ? [warning] : []
+  const doubts = withoutKubelet.includes(node) ? [couldBeBetter(doubt)] : []
   return {
     node,
     pod: pod.metadata.name ?? '',
     container: probe.container ?? pod.spec.containers[0]?.name ?? '',
-    warnings
+    doubts
   }
 }
 

@@ -3,7 +3,8 @@
 
 import type { Container, EndpointSlice, Pod, Service } from '../../../kubernetes/kinds/index.js'
 import { explainUnproxied } from '../../../kubernetes/proxy/index.js'
-import type { Probe } from './availability-probe.js'
+import type { Probe, ProbeCallResult } from './availability-probe.js'
+import { couldBeWorse } from './doubts.js'
 
 export interface ServiceView {
   readonly service: Service | undefined
@@ -82,8 +83,11 @@ export const pauseWarnings = ({ protocol }: Probe, actions: readonly string[]): 
     : []
 
 /**
- * Warns that NetworkPolicies are not applied to the probe. Its client has no labels or namespace, so no policy could
- * allow it.
+ * Says that NetworkPolicies are not applied to a probe. Its client has no labels or namespace, so no policy could allow
+ * it. A client outside the cluster cannot be a pod, so it only gets a warning.
  */
-export const policyWarnings = (hasPolicies: boolean): string[] =>
-  hasPolicies ? ['NetworkPolicies do not apply to this probe: to test them, add `from: pod/NAME` to it'] : []
+export function bypassedPolicyNotes({ via, from }: Probe): Pick<ProbeCallResult, 'warnings' | 'doubts'> {
+  if (from !== undefined) return {}
+  const text = 'NetworkPolicies do not apply to this probe: to test them, add `from: pod/NAME` to it'
+  return via === undefined ? { doubts: [couldBeWorse(text)] } : { warnings: [text] }
+}

@@ -8,6 +8,7 @@ import { ask, type Failure, type Flow, type Ref } from '../../../runtime/actor/i
 import type { Random } from '../../../runtime/std/index.js'
 import {
   failedCall,
+  isClientError,
   nonHttpStatus,
   type Probe,
   type ProbeCallResult,
@@ -148,14 +149,17 @@ function* lookUp(
   return { status, addresses: [] }
 }
 
+/** An error is never a success by default, because a server that is broken would give it too. */
 function evaluateResponse({ statuses, baseline, body }: Probe, status: number, text: string): ProbeCallResult {
   const isSuccessByDefault =
-    baseline === undefined ? status < 500 : status === baseline || (status >= 200 && status < 300)
-  if (!(statuses?.includes(status) ?? isSuccessByDefault))
-    return status === nonHttpStatus
-      ? failedCall('its reply is not HTTP')
-      : { ...failedCall(`it answered with the status ${status}`), isServerError: status >= 500 }
+    baseline === undefined ? status < 400 : status === baseline || (status >= 200 && status < 300)
+  if (!(statuses?.includes(status) ?? isSuccessByDefault)) {
+    if (status === nonHttpStatus) return failedCall('its reply is not HTTP')
+    const isFirstCall = baseline === undefined && statuses === undefined
+    const advice = `. Add a path that it serves, or set \`status: ${status}\` if you expect that`
+    const reason = `it answered with the status ${status}${isFirstCall && isClientError(status) ? advice : ''}`
+    return { ...failedCall(reason), status }
+  }
   if (body !== undefined && !text.includes(body)) return failedCall(`its body does not contain ${JSON.stringify(body)}`)
-  const warning = `the status ${status} counts as a success, because the first call got it too: add a path to the probe, or set \`status\``
-  return { isAnswered: true, why: '', status, warnings: statuses === undefined && status >= 400 ? [warning] : [] }
+  return { isAnswered: true, why: '', status }
 }

@@ -9,11 +9,7 @@ import type { TargetCluster } from './target-cluster.js'
  * Describes what has gone wrong, if anything has. A crash always counts, and an overload only if it overlaps the
  * period, whose times are those of `performance.now()`.
  */
-export type FindDisturbance = (period?: {
-  fromMs?: number
-  untilMs?: number
-  ignoresSteadyLoad?: boolean
-}) => Promise<string | undefined>
+export type FindDisturbance = (period?: { fromMs?: number; untilMs?: number }) => Promise<string | undefined>
 
 export async function watchForDisturbance(
   target: Pick<TargetCluster, 'call'>,
@@ -27,10 +23,8 @@ export async function watchForDisturbance(
     }>
   const before = await readCrashes()
   const listOverloads = watchForOverload(signal)
-  return async ({ fromMs = 0, untilMs = Number.POSITIVE_INFINITY, ignoresSteadyLoad = false } = {}) => {
-    const overload = listOverloads().findLast(
-      one => one.untilMs >= fromMs && one.fromMs <= untilMs && (one.isStall || !ignoresSteadyLoad)
-    )
+  return async ({ fromMs = 0, untilMs = Number.POSITIVE_INFINITY } = {}) => {
+    const overload = listOverloads().findLast(one => one.untilMs >= fromMs && one.fromMs <= untilMs)
     const { count, latest } = await readCrashes()
     if (count > before.count) return `a component of kabuki crashed (${latest})`
     return overload && `this machine was too busy (kabuki ${overload.text})`

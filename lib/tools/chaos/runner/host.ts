@@ -138,6 +138,7 @@ function createHost(
     history: () => callControl('causes', {}),
     exec: command => callControl('exec', command),
     perform: batch => callControl('perform', batch),
+    imitations: containers => callControl('imitations', { containers }),
     probe: probe => callControl('probe', probe),
     ...(directory !== undefined && { run: (command: string) => startCommand(command, directory, kubeconfig) })
   }

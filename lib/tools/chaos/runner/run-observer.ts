@@ -128,8 +128,7 @@ export const runAndJudge = (
     const lastMs = plain.timeline?.operations.findLast(({ isFinal }) => !isFinal)?.returnedMs ?? 0
     const stall = await findDisturbance({
       fromMs: startedMs - stallEffectMs,
-      untilMs: startedMs + lastMs,
-      ignoresSteadyLoad: true
+      untilMs: startedMs + lastMs
     })
     const report = judgeExperiment(plain, {
       ...options,

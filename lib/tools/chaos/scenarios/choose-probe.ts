@@ -4,7 +4,7 @@
 import type { Pod, Service, ServicePort } from '../../../kubernetes/kinds/index.js'
 import { serviceName } from '../diagnosis/index.js'
 import { awaitResult, type ExperimentHost, sleep, type Task } from '../experiment/index.js'
-import { type ProbeCallResult, parseServiceProbe } from '../probe/index.js'
+import { isClientError, type ProbeCallResult, parseServiceProbe } from '../probe/index.js'
 import { portNumberOf } from './accounting/target-ports.js'
 
 const timeoutMs = 3_000
@@ -44,7 +44,11 @@ export function* chooseProbe(
       if (isSimulated) return { call: address, dns: false }
       const path = yield* choosePath(host, address, ['/', ...readinessPaths(backend, targetPort)])
       const root = path === '/' ? undefined : yield* call(host, address)
-      if (root?.isServerError) warnings.push(`${address}/ failed even without faults: ${root.why}.`)
+      if (isServerError(root?.status)) warnings.push(`${address}/ failed even without faults: ${root?.why}.`)
+      if (path === undefined && isClientError(root?.status))
+        warnings.push(
+          `${address}/ answers with the status ${root?.status}. To check its responses, add --probe ${address}/PATH with a path that it serves.`
+        )
       if (port !== ports[0])
         warnings.push(`The first port of ${serviceName(service)} failed even without faults: ${reason}.`)
       return {
@@ -68,6 +72,8 @@ export function probeablePorts({ spec }: Service): ServicePort[] {
   return others.length > 0 ? others : tcpPorts
 }
 
+const isServerError = (status = 0): boolean => status >= 500
+
 const readinessPaths = (pod: Pod, port: number | undefined): string[] =>
   pod.spec.containers
     .flatMap(({ readinessProbe }) => readinessProbe?.httpGet ?? [])
@@ -77,10 +83,9 @@ const readinessPaths = (pod: Pod, port: number | undefined): string[] =>
 function* choosePath(host: ExperimentHost, address: string, paths: readonly string[]): Task<string | undefined> {
   for (const path of paths)
     for (const deadlineMs = host.nowMs() + serverErrorMs; host.nowMs() < deadlineMs; yield* sleep(host, retryMs)) {
-      const { status = 0, why, isServerError } = yield* call(host, address + path)
-      // A TLS server responds to plain HTTP with 400.
-      if (status >= 200 && (status < 400 || (status > 400 && path === paths.at(-1)))) return path
-      if (!isServerError && !why.includes('ECONNREFUSED')) break
+      const { isAnswered, status = 0, why } = yield* call(host, address + path)
+      if (isAnswered && status >= 200) return path
+      if (!isServerError(status) && !why.includes('ECONNREFUSED')) break
     }
   return undefined
 }

@@ -198,8 +198,6 @@ function mergeWarnings(scenarios: readonly ScenarioResult[]): string[] {
     const [, subject = '', text = warning] = /^(.*?): (.*)$/s.exec(warning) ?? []
     // Clients on a partitioned node cannot reach any application.
     if (text.startsWith('clients on ')) continue
-    // The warning about the simulated images already says this for all probes.
-    if (text.startsWith('the simulator runs no server')) continue
     if (text.includes('unsynced') && scenarios.every(({ report }) => report.workload === undefined)) continue
     if (text.includes('split brain') && scenarios.some(({ name }) => name === 'split-brain')) continue
     const merged = text

@@ -106,7 +106,9 @@ export function untestedWarnings(
       ),
       list => `Calls to ${list} only opened a TCP connection, and checked no response.`
     ),
-    settings.workload === undefined && settings.host === 'threads' && 'No data was checked. Add --workload.',
+    settings.workload === undefined &&
+      settings.host === 'threads' &&
+      `No data was checked. Add --workload${settings.runtime === 'runc' ? '' : ' and --runtime runc'}.`,
     ran('replica-lag', 'pod-pauses') &&
       possiblePrimaries({ workloads, primaryServices }).length > primariesMax &&
       `Only ${primariesMax} pods were tried as the primary. To choose the primary, write the scenarios out with --save and use podFrom in them.`,

@@ -59,6 +59,8 @@ t.test('a Lease lasts whole seconds and longer than its renew deadline, and is c
 
 t.test('an unsupported option is rejected instead of being ignored', async t => {
   t.throws(() => rejectUnsimulatedOptions(read({ runtime: 'runc' }), 'command'), /supports only simulated/)
+  t.throws(() => rejectUnsimulatedOptions(read({ nodeThreads: 'one' }), 'command'), /supports only each/)
+  t.throws(() => rejectUnsimulatedOptions(read({ controllerThreads: 'each' }), 'command'), /supports only one/)
   t.throws(() => rejectUnsimulatedOptions(read({ featureGates: {} }), 'browser'), /a browser does not support it/)
   t.doesNotThrow(() => rejectUnsimulatedOptions(read({ runtime: 'simulated', featureGates: {} }), 'command'))
   const experiment = read({ proxyMode: 'userspace' })

@@ -98,21 +98,6 @@ t.test('only a finding that is neither accepted nor explained by a disturbance f
   }
 })
 
-t.test('a data check that passes in a disturbed run warns that it may have missed a loss', async t => {
-  const kept = { result: 'passed', workload: { result: 'passed' } }
-  const lost = { checks: [check('workload')], workload: { result: 'failed', observed: [{ name: 'lost' }] } }
-  for (const [title, fields, options, expected] of [
-    ['the run passed', kept, busy, true],
-    ['only another check failed', { ...single, workload: kept.workload }, busy, true],
-    ['the machine was quiet', kept, {}, false],
-    ['data was lost', lost, busy, false],
-    ['there is no workload', { result: 'passed' }, busy, false]
-  ]) {
-    const { warnings } = judged(fields, options)
-    t.equal(/too busy.* hide a loss/.test(warnings.join()), expected, title)
-  }
-})
-
 t.test('a stall takes away the pass of a data check, but not its failure', async t => {
   const stall = { stall: 'kabuki stood still' }
   const kept = {
@@ -134,7 +119,7 @@ t.test('a stall takes away the pass of a data check, but not its failure', async
   })
   t.equal(judged(lost, stall).result, 'failed')
   t.equal(judged({ result: 'passed' }, stall).result, 'passed', 'a run without a data check passes')
-  t.equal(judged(kept, busy).result, 'passed', 'steady load only causes a warning')
+  t.equal(judged(kept, busy).result, 'passed', 'load outside the time of the operations has no effect')
 })
 
 t.test('a disturbance excuses only the outages that it overlaps', async t => {
@@ -195,7 +180,6 @@ t.test(
     crashes.handleExit('worker-1/containers/web', 'failed: no')
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_100)
     t.match(await stalled(), /too busy \(kabuki stood still/)
-    t.match(await stalled({ ignoresSteadyLoad: true }), /stood still/)
     t.equal(await stalled({ untilMs: beforeMs }), undefined, 'a stall does not explain what ended before it')
     t.equal(
       await stalled({ fromMs: performance.now() + 60_000 }),

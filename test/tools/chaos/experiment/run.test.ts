@@ -218,13 +218,3 @@ t.test('hooks run in turn around the other objects, which may repeat a variable 
   t.strictSame([report.result, report.errors], ['passed', []])
   t.match(report.warnings.join(), /Job last: this hook failed/)
 })
-
-t.test('the simulator warns about a thread layout that it does not model', async t => {
-  const warningsOf = async layout =>
-    (await runExperiment(`cluster: { nodes: 1, stores: 1, ${layout} }\nsteps: [{ wait: 10ms }]`)).warnings
-  t.match(await warningsOf('controllerThreads: each, nodeThreads: one'), [
-    /nodeThreads: .* uses `each`/,
-    /controllerThreads: .* uses `one`/
-  ])
-  t.strictSame(await warningsOf('controllerThreads: one, nodeThreads: each'), [])
-})

@@ -30,9 +30,13 @@ interface Database {
   readonly write?: Script
   readonly read?: Script
   readonly stored?: string[]
+  /** The volumes of the pod db-0, which runs on worker-1. */
+  readonly volumes?: readonly object[]
+  readonly faultyVolumes?: readonly object[]
+  readonly imitation?: string
 }
 
-export function prepare({ write, read, stored = [] }: Database, fields = {}) {
+export function prepare({ write, read, stored = [], volumes, faultyVolumes, imitation }: Database, fields = {}) {
   const { workload } = parse(fileOf(fields))
   let [nowMs, startedMs] = [0, Number.POSITIVE_INFINITY]
   const respondTo = (node, { value: number, script }) => {
@@ -64,7 +68,16 @@ export function prepare({ write, read, stored = [] }: Database, fields = {}) {
     done: true,
     value: { clock: 1, responses: [respondTo(node, requests[0])] }
   })
-  const topology = () => ({ done: true, value: { machines: nodes.map(name => ({ name, isNode: true })) } })
+  const topology = () => ({
+    done: true,
+    value: { machines: nodes.map(name => ({ name, isNode: true })), faultyVolumes }
+  })
+  const imitations = containers => ({ done: true, value: containers.map(() => imitation ?? null) })
+  const server = {
+    metadata: { namespace: 'default', name: 'db-0' },
+    spec: { nodeName: 'worker-1', containers: [{ image: 'db' }], volumes },
+    status: { phase: 'Running' }
+  }
   const items = nodes.map(name => ({
     metadata: { name },
     spec: { nodeName: name },
@@ -72,8 +85,8 @@ export function prepare({ write, read, stored = [] }: Database, fields = {}) {
   }))
   const respond = () => resolvedFlow({ ok: true, value: { items, revision: '7' } })
   const runner = new WorkloadRunner(
-    { nowMs: () => nowMs, perform, topology } as never,
-    { list: respond, apply: respond } as never,
+    { nowMs: () => nowMs, perform, topology, imitations } as never,
+    { list: respond, apply: respond, listAll: () => resolvedFlow([server]) } as never,
     workload
   )
   for (const _ of runner.prepare()) nowMs += 50
@@ -84,7 +97,7 @@ export function prepare({ write, read, stored = [] }: Database, fields = {}) {
 export function run(
   {
     steps = [],
-    isPowerLoss,
+    unpowered,
     isolated,
     lost,
     atMs = fault.atMs,
@@ -94,7 +107,7 @@ export function run(
 ) {
   const { runner, startedMs, tick, isFinished } = prepare(database, fields)
   for (const _ of runner.run(isFinished)) tick()
-  return revealPrivateText(runner.check(startedMs, [...steps, { ...fault, isPowerLoss, isolated, lost, atMs }]).report)
+  return revealPrivateText(runner.check(startedMs, [...steps, { ...fault, unpowered, isolated, lost, atMs }]).report)
 }
 
 export function outcome(...args: Parameters<typeof run>): string {

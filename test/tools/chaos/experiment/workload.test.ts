@@ -167,10 +167,10 @@ t.test('an invented value among text causes a warning, unless it was there befor
   t.match(outcome({ read, stored: ['987654321'] }), passed)
 })
 
-t.test('a register warns if reads fail as they did without a value', async t => {
+t.test('a register has no verdict if reads fail as they did without a value', async t => {
   const read: Script = ({ stored, isInFault }) =>
     (stored.length === 0 || isInFault) && { code: 1, stderr: 'no such key' }
-  t.match(outcome({ read }, { check: 'register' }), /^passed.*\n.*no such key.*may have been lost/)
+  t.match(outcome({ read }, { check: 'register' }), /^unknown: .*no such key.*may have been lost/)
 })
 
 t.test(
@@ -217,7 +217,7 @@ t.test('a pass warns if no client reached the isolated side of a partition', asy
 })
 
 t.test('a pass warns that one power loss can miss a short delay in syncing', async t => {
-  t.match(outcome({ isPowerLoss: true }), /^passed.*\n.*by chance/)
+  t.match(outcome({ unpowered: ['worker-1'] }), /^passed.*\n.*by chance/)
 })
 
 t.test('commands that cannot show a loss are rejected before the first step', async t => {
@@ -343,4 +343,41 @@ t.test('an invalid workload is rejected with its path', async t => {
   t.throws(() => readSubmittedExperiment({ text: fileOf() }), {
     message: 'workload: the dashboard cannot run its clients'
   })
+})
+
+t.test('a database that kabuki only imitates neither passes nor fails', async t => {
+  for (const imitation of ['stand-in', 'simulated'])
+    for (const write of [undefined, losesWrites])
+      t.match(run({ imitation, write }), {
+        result: 'unknown',
+        summary: /imitates .*pod\/db-0.*runc/,
+        anomalies: { length: 0 }
+      })
+})
+
+t.test('a power loss that could not lose unsynced data gives no pass', async t => {
+  const claim = { persistentVolumeClaim: { claimName: 'data' } }
+  const faultyVolumes = [{ pods: [{ namespace: 'default', name: 'db-0' }], detectsSync: true }]
+  const resultOf = fields => run({ unpowered: ['worker-1'], ...fields }).result
+  t.match(outcome({ unpowered: ['worker-1'], volumes: [claim] }), /^unknown: .*pod\/db-0.*StorageClass faulty/)
+  t.equal(resultOf({ volumes: [{ hostPath: { path: '/data' } }] }), 'unknown')
+  t.equal(resultOf({ volumes: [claim, claim], faultyVolumes }), 'unknown', 'the data may be on the other claim')
+  t.equal(resultOf({ volumes: [claim, { emptyDir: {} }], faultyVolumes }), 'passed')
+  t.equal(resultOf({ volumes: [claim], unpowered: ['worker-2'] }), 'passed', 'the database kept its power')
+  t.equal(resultOf({ volumes: [claim], write: losesWrites }), 'failed', 'a real disk would lose at least as much')
+})
+
+t.test('a loss is not blamed on a database whose syncs kabuki could not see', async t => {
+  const faultyVolumes = [{ pods: [{ namespace: 'default', name: 'db-0' }], detectsSync: false }]
+  const database = { unpowered: ['worker-1'], volumes: [{ persistentVolumeClaim: {} }], faultyVolumes }
+  t.match(outcome({ ...database, write: losesWrites }), /^unknown: .*install perl/)
+  t.equal(run(database).result, 'passed')
+})
+
+t.test('each fault needs writes near it, and an operation during it', async t => {
+  const early = { description: 'the kill of db-0', atMs: 7_000, untilMs: 7_100 }
+  const write: Script = ({ atMs }) => atMs > 1_000 && atMs < 7_500 && { code: 1 }
+  t.match(outcome({ steps: [early], write }), /^unknown: no write was acknowledged .* the kill of db-0:/)
+  const brief = { description: 'the pause of db-0', atMs: 1_200, untilMs: 1_800 }
+  t.match(outcome({ steps: [brief] }, { clients: 1, every: '1s' }), /^unknown: no operation ran during the pause/)
 })

@@ -157,14 +157,30 @@ t.test(
   }
 )
 
-t.test('a command probe prefers a pod whose kubelet is running, and warns if there is none', async t => {
+t.test('a command probe prefers a pod whose kubelet is running, and has a doubt if there is none', async t => {
   const target = (...down: string[]) => chooseCommandTarget({ ...probe, name: 'web-*' }, [podOn('a'), podOn('b')], down)
-  t.strictSame(target('a'), { node: 'b', pod: 'web-b', container: '', warnings: [] })
-  t.match(target('a', 'b'), { warnings: [/the kubelet of a/] })
+  t.strictSame(target('a'), { node: 'b', pod: 'web-b', container: '', doubts: [] })
+  t.match(target('a', 'b'), { doubts: [{ couldBe: 'better', text: /the kubelet of a/ }] })
 })
 
 t.test('a probe stays on its node when another returns, and leaves it only for a healthier one', async t => {
   const nodes = ['a', 'b'].map(name => ({ name, isRunning: true }))
   t.equal(chooseCallerNode(undefined, nodes, [], 'b').node, 'b')
   t.equal(chooseCallerNode(undefined, nodes, ['b>control-0'], 'b').node, 'a')
+})
+
+t.test('an error status is a success only if the probe names it', async t => {
+  const view = { service: { spec: { clusterIP: '10.96.0.1' } }, slices: [] }
+  const call = (status, fields = {}) => {
+    const client = { onResolved: () => undefined, random: () => 0 }
+    const flow = callService(client, { ...probe, skipsDns: true, ...fields }, { view, port: 80 })
+    let next = flow.next()
+    while (next.done !== true) next = flow.next({ ok: true, value: { status } })
+    return next.value
+  }
+  for (const status of [400, 401, 404])
+    t.match(call(status), { isAnswered: false, why: RegExp(`Add a path .*\`status: ${status}\``) })
+  t.equal(call(404, { statuses: [404] }).isAnswered, true)
+  t.equal(call(302).isAnswered, true)
+  t.equal(call(302, { baseline: 200 }).isAnswered, false)
 })

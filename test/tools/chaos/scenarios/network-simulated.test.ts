@@ -177,16 +177,43 @@ t.test('a dependency in a command that did not run is listed as not tested, even
   const initContainers = [
     { name: 'seed', image: 'example/tools', command: ['sh', '-c', 'until getent hosts web; do sleep 1; done'] }
   ]
-  const livenessProbe = { exec: { command: ['curl', 'http://api'] } }
+  const startupProbe = { exec: { command: ['curl', 'http://api'] } }
   const report = await run(
     t,
     ...app('api'),
-    deployment('web', { replicas: 2, pod: { initContainers }, container: { livenessProbe } }),
+    deployment('web', { replicas: 2, pod: { initContainers }, container: { startupProbe } }),
     service('web')
   )
   t.equal(report.result, 'passed')
   t.match(
     report.warnings.join('\n'),
-    /not tested: deployment\/web on web \(the command of seed\), deployment\/web on api \(a probe of main\)/
+    /not tested: deployment\/web on web \(the command of seed\), deployment\/web on api \(the startup probe of main\)/
   )
+})
+
+t.test('a liveness probe that calls anything but its own pods is untested', async t => {
+  const calling = (name, livenessProbe) => deployment(name, { replicas: 2, container: { livenessProbe } })
+  const curl = url => ({ exec: { command: ['curl', url] } })
+  const report = await run(
+    t,
+    ...app('api'),
+    calling('front', curl('http://api')),
+    calling('outward', curl('https://status.example.com')),
+    calling('hosted', { tcpSocket: { host: 'db.example.com', port: 80 }, initialDelaySeconds: 10 }),
+    calling('local', curl('http://localhost/healthz')),
+    calling('own', curl('http://own')),
+    service('own')
+  )
+  const untested = ['front', 'hosted', 'outward'].map(name => `untested:deployment/${name}:liveness`)
+  t.strictSame([report.result, idsOf(report)], ['error', untested])
+  t.match(report.errors, [/liveness probe of deployment\/front calls service\/api/])
+})
+
+t.test('a Service whose pods declare no port is untested', async t => {
+  const report = await run(
+    t,
+    deployment('web', { replicas: 2, container: { readinessProbe: undefined } }),
+    service('web')
+  )
+  t.match(report.untested, [{ id: 'untested:service/web:80', title: /Declare that containerPort/ }])
 })

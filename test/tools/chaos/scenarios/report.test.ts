@@ -77,16 +77,6 @@ t.test('the text begins with the important findings, and gives each ordinary kin
   ])
 })
 
-t.test("a probe's warning is left out if it only repeats that the images were simulated", async t => {
-  const [drain] = outcome.scenarios
-  const warnings = [
-    'ingress/web: the simulator runs no server, so it did not check the path',
-    'service/web: it is slow'
-  ]
-  const scenarios = [{ ...drain, report: { ...drain.report, warnings } }]
-  t.strictSame(reportOf({ scenarios }).warnings, ['The images were only simulated.', 'service/web: it is slow.'])
-})
-
 t.test('a cause that keeps the application from starting is important, whatever its kind', async t => {
   t.match(
     textOf(reportOf({ scenarios: [], startupCauses: [cause('liveness-probe', 'web')] })),

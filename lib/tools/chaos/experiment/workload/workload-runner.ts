@@ -9,9 +9,11 @@ import type { DataWorkload } from '../experiment.js'
 import { type FaultPeriod, SampleRecorder, type TimelineSeries } from '../timeline.js'
 import { takeBaseline } from './baseline.js'
 import { checkHistory } from './checks/check-history.js'
+import type { Server } from './checks/fidelity.js'
 import { ClientPods } from './client-pods.js'
 import { readFinalState } from './final-read.js'
 import { isAcknowledgedWrite, isSuccessful, type Operation, operationLimitMessage, operationsMax } from './history.js'
+import { findServers } from './servers.js'
 import { batchMs, type WorkloadClient, type WorkloadContext } from './workload-client.js'
 import type { WorkloadReport } from './workload-report.js'
 
@@ -27,6 +29,8 @@ const readBudget = { initial: 1_000_000, perOperation: 20 }
 
 export class WorkloadRunner {
   readonly context: WorkloadContext & { readonly pods: ClientPods }
+  readonly #findServers: () => Task<Server[]>
+  readonly #servers: Server[] = []
   #client: WorkloadClient | undefined
   /** This is set after the final read. */
   #outputWarnings: readonly string[] | undefined
@@ -34,12 +38,14 @@ export class WorkloadRunner {
   #valuesRead = 0
 
   constructor(host: ExperimentHost, api: ExperimentApiClient, workload: DataWorkload) {
+    this.#findServers = () => findServers(host, api)
     this.context = { host, workload, pods: new ClientPods(host, api, workload) }
   }
 
   *prepare(): Task<void> {
     this.#client = yield* takeBaseline(this.context, yield* this.context.pods.start())
     this.context.pods.isClockFixed = true
+    this.#servers.push(...(yield* this.#findServers()))
   }
 
   /** Runs the clients until `isFinished`, waits for their last operations, and makes the final read. */
@@ -65,7 +71,9 @@ export class WorkloadRunner {
       )
     ])
     while (!isFinished()) yield // The clients stop early at the limit of operations.
-    this.#outputWarnings = yield* readFinalState(this.context, client)
+    const outputWarnings = yield* readFinalState(this.context, client)
+    this.#servers.push(...(yield* this.#findServers()))
+    this.#outputWarnings = outputWarnings
     return true
   }
 
@@ -150,6 +158,7 @@ export class WorkloadRunner {
       workload,
       history,
       faults,
+      servers: this.#servers,
       clock,
       initialReadFailure: this.#client.initialReadFailure
     })

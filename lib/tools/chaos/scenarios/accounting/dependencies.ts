@@ -61,7 +61,13 @@ export function* checkDependencies(check: NetworkCheck, inputs: PodInputs): Task
     const hosts = resolveHosts(check, pod, inputs)
     const dependencies = new Map<string, Dependency>()
     for (const { label, service, ...named } of hosts) {
-      if (named.isUnmodelled) unmodelled.add(`${name} on ${label ?? 'a host from a Secret'} (${named.source})`)
+      if (named.isLiveness === true && isElsewhere(check, pod, named.host, service))
+        recordLivenessDependency(
+          check,
+          pod,
+          service === undefined ? (label ?? 'a host from a Secret') : serviceName(service)
+        )
+      else if (named.isUnmodelled) unmodelled.add(`${name} on ${label ?? 'a host from a Secret'} (${named.source})`)
       const address = `${named.host}:${named.port}`
       if (service !== undefined && isCalled(check, { ...named, pod, service })) {
         if (dependencies.get(address)?.isInherited !== false) dependencies.set(address, { ...named, pod, service })
@@ -79,6 +85,21 @@ export function* checkDependencies(check: NetworkCheck, inputs: PodInputs): Task
   if (uncalled.size > 0) check.warnings.push(`Pods name hosts that were not called: ${list(uncalled)}.`)
   if (check.policies.length > 0)
     check.warnings.push('NetworkPolicies were tested only for the Services that pods name.')
+}
+
+/** A word without a dot that names no Service may not be a host at all. */
+function isElsewhere(check: NetworkCheck, pod: Pod, host: string, service: Service | undefined): boolean {
+  return service === undefined ? host.includes('.') : !isOwnService(check, pod, service)
+}
+
+const isOwnService = ({ backends }: NetworkCheck, pod: Pod, service: Service): boolean =>
+  backends.get(service)?.some(backend => workloadName(backend) === workloadName(pod)) === true
+
+/** No scenario keeps a whole Service down for as long as a liveness probe needs to fail. */
+function recordLivenessDependency({ ledger }: NetworkCheck, pod: Pod, called: string): void {
+  const name = workloadName(pod)
+  const text = `The liveness probe of ${name} calls ${called}, and no scenario tests an outage of that. It may restart every pod of ${name}: make the probe check only its own container.`
+  ledger.untested(name, text, 'liveness')
 }
 
 function recordGuess({ ledger }: NetworkCheck, pod: Pod, mistake: Omit<Mistake, 'cause'>): void {
@@ -148,19 +169,22 @@ function resolveHosts({ pods, backends }: NetworkCheck, pod: Pod, inputs: PodInp
 }
 
 /** A pod that names its own Service usually only advertises it. */
-function isCalled({ backends }: NetworkCheck, { pod, service, port, variable = '' }: Dependency): boolean {
-  const isOwn = backends.get(service)?.some(backend => workloadName(backend) === workloadName(pod))
-  return !isOwn && !isOnlyUdp(service, port) && !uncalledVariable.test(variable)
+function isCalled(check: NetworkCheck, { pod, service, port, variable = '' }: Dependency): boolean {
+  return !isOwnService(check, pod, service) && !isOnlyUdp(service, port) && !uncalledVariable.test(variable)
 }
 
 /** The kubelet sends these probes from the node, whose resolver does not know the cluster's names. */
 function checkProbeHosts(check: NetworkCheck, pod: Pod): void {
   const name = workloadName(pod)
   const probes = containersOf(pod).flatMap(each => [each.startupProbe, each.readinessProbe, each.livenessProbe])
-  for (const host of probes.flatMap(probe => (probe?.httpGet ?? probe?.tcpSocket)?.host || [])) {
+  for (const probe of probes) {
+    const host = (probe?.httpGet ?? probe?.tcpSocket)?.host
+    if (!host) continue
     const service = findNamedService(host, pod.metadata.namespace ?? 'default', [...check.backends.keys()])
-    if (service === undefined && !isBuiltInHost(host))
-      check.warnings.push(`A probe of ${name} calls ${host}, whose failure was not tested.`)
+    const isExternal = service === undefined && !isBuiltInHost(host)
+    const isLiveness = containersOf(pod).some(({ livenessProbe }) => livenessProbe === probe)
+    if (isExternal && isLiveness) recordLivenessDependency(check, pod, host)
+    else if (isExternal) check.warnings.push(`A probe of ${name} calls ${host}, whose failure was not tested.`)
     if (service === undefined) continue
     const text = `A probe of ${name} has the host ${host}, but a kubelet cannot look up Services. Remove \`host\`, or use a command.`
     check.ledger.broken(name, { cause: 'unreachable-dependency', part: serviceName(service), text })

@@ -10,6 +10,8 @@ export interface NamedHost {
   readonly source: string
   /** This is undefined if the host stands in a command. */
   readonly variable?: string
+  /** True if it stands in the command of a liveness probe. */
+  readonly isLiveness?: boolean
 }
 
 type Address = Pick<NamedHost, 'host' | 'port'>
@@ -87,14 +89,16 @@ export function findNamedHosts(
       from(`the variable ${variable}`, addressesInVariable(variable, value, env)).map(named => ({ ...named, variable }))
     ),
     ...inCommand('the command', words),
-    ...[startupProbe, readinessProbe, livenessProbe].flatMap(probe => inCommand('a probe', probe?.exec?.command)),
+    ...inCommand('the startup probe', startupProbe?.exec?.command),
+    ...inCommand('the readiness probe', readinessProbe?.exec?.command),
+    ...inCommand('the liveness probe', livenessProbe?.exec?.command).map(named => ({ ...named, isLiveness: true })),
     ...[lifecycle?.postStart, lifecycle?.preStop].flatMap(hook => inCommand('a hook', hook?.exec?.command))
   ]
 }
 
 /** Whether the host is the pod itself or the API server, or a word that only stands where a host could. */
 export const isBuiltInHost = (host: string): boolean =>
-  /^(localhost|127\.0\.0\.1|kubernetes(\.default.*)?|true|false|none|null|placeholder)$/.test(host)
+  /^(localhost|127\.0\.0\.1|0\.0\.0\.0|::1?|kubernetes(\.default.*)?|true|false|none|null|placeholder)$/.test(host)
 
 /** `namespace` is that of the pod that names the host. A result does not promise that the name resolves. */
 export function findNamedService(host: string, namespace: string, services: readonly Service[]): Service | undefined {

@@ -4,6 +4,7 @@ import type { Ingress, Service, ServicePort } from '../../../../kubernetes/kinds
 import { firstNames } from '../../../../runtime/std/index.js'
 import { objectName, serviceName } from '../../diagnosis/index.js'
 import type { Task } from '../../experiment/index.js'
+import { isClientError } from '../../probe/index.js'
 import { type IngressRoute, nginxAnnotation, routesOf } from './ingress-routes.js'
 import { callUntilAnswered, type NetworkCheck } from './network-check.js'
 import { isInOwnNamespace, peersOn, policiesFor } from './policies.js'
@@ -66,15 +67,20 @@ function* checkRoute(
     other => other.key === route.key && !isCanary(other) && backendName(other) !== backendName(route)
   )
   if (rival !== undefined) return untested(`also leads to ${backendName(rival)}, and only one of them gets its calls`)
-  const { isAnswered, why } = yield* callUntilAnswered(check.host, service, {
+  const { isAnswered, why, status } = yield* callUntilAnswered(check.host, service, {
     via: 'ingress',
     port: port.port,
     host,
     path
   })
-  if (!isAnswered) return untested(`did not respond (${why})`)
+  // An error of the application shows that the route leads to it, but cannot show later that it is healthy.
+  if (!isAnswered && !isClientError(status)) return untested(`did not respond (${why})`)
   ledger.exercised(name)
-  return { ...route, service, port: port.port }
+  if (isAnswered) return { ...route, service, port: port.port }
+  check.warnings.push(
+    `The route ${route.name} of ${name} answers with the status ${status}, so it was called only before the faults. Add a --probe with \`via: ingress\` and a path that it serves.`
+  )
+  return undefined
 }
 
 const isCanary = ({ ingress }: IngressRoute): boolean => nginxAnnotation(ingress, 'canary') === 'true'

@@ -143,6 +143,11 @@ function recordVerdict(check: ServiceCheck, target: Target): boolean {
   const name = serviceName(service)
   const judgement = verdictFor(check, target)
   if (judgement.verdict === 'assumed') check.assumedPorts.push(`${name}:${port.port}`)
+  if (judgement.verdict === 'unknown' && (port.protocol ?? 'TCP') === 'TCP') {
+    const text = `Nothing shows that ${workloadName(pod)} listens on port ${targetOf(port)}, to which ${name} sends calls. Declare that containerPort, or correct the targetPort.`
+    check.ledger.untested(name, text, String(port.port))
+    return false
+  }
   if (!('unusedPort' in judgement)) return true
   const fact = `${name} sends calls to port ${targetOf(port)}, but ${workloadName(pod)} declares port ${judgement.unusedPort} instead.`
   const text = `${fact} Correct the targetPort, or declare it if the program does listen there.`

@@ -2,14 +2,16 @@
 // this is the only evidence where no program runs.
 
 import type { Container, Pod, Service, ServicePort } from '../../../../kubernetes/kinds/index.js'
+import { listeningPortsOf } from '../../probe/index.js'
 
 /**
  * `unnamed`: no container has a port of that name, so the Service has no endpoint for it. `known`: the pod declares or
- * probes it. `assumed`: nothing speaks against it. `doubtful`: the pod declares another port that no Service uses.
- * `wrong`: a probe also shows that the program listens on that other port.
+ * probes it. `assumed`: its configuration mentions it, or the Service is headless. `unknown`: nothing speaks for it or
+ * against it. `doubtful`: the pod declares another port that no Service uses. `wrong`: a probe also shows that the
+ * program listens on that other port.
  */
 export type TargetPortVerdict =
-  | { readonly verdict: 'unnamed' | 'known' | 'assumed' }
+  | { readonly verdict: 'unnamed' | 'known' | 'assumed' | 'unknown' }
   | { readonly verdict: 'doubtful' | 'wrong'; readonly unusedPort: number }
 
 export interface PortEvidence {
@@ -57,7 +59,7 @@ export function judgeTargetPort(
   const number = numberOf(port)
   if (number === undefined) return { verdict: 'unnamed' }
   const probed = probedPorts(pod)
-  if (declaresPort(pod, number) || probed.includes(number)) return { verdict: 'known' }
+  if (listeningPortsOf(pod).includes(number)) return { verdict: 'known' }
   const settings = JSON.stringify(allContainers(pod).map(({ command, args, env }) => [command, args, env]))
   const isConfigured = RegExp(`(?<![\\d.])${number}(?!\\d)`).test(settings + configuration)
   // A headless Service often has a dummy port, and its clients choose their own.
@@ -71,5 +73,5 @@ export function judgeTargetPort(
     .map(({ containerPort }) => containerPort)
   const proven = unused.find(each => probed.includes(each))
   if (proven !== undefined && service.spec.ports?.length === 1) return { verdict: 'wrong', unusedPort: proven }
-  return unused[0] === undefined ? { verdict: 'assumed' } : { verdict: 'doubtful', unusedPort: unused[0] }
+  return unused[0] === undefined ? { verdict: 'unknown' } : { verdict: 'doubtful', unusedPort: unused[0] }
 }

@@ -178,7 +178,10 @@ export function clusterFields(plan: ClusterPlan, { host, runtime, defaultStorage
       ...(Object.keys(capacity).length > 0 && { nodeCapacity: capacity }),
       ...(host === 'threads' && onThreads)
     },
-    ...(host === 'simulator' && { simulator: { listenAfter: `${listenAfterMs}ms`, cloudDisks: true } }),
+    // The account of the run has judged each target port already.
+    ...(host === 'simulator' && {
+      simulator: { listenAfter: `${listenAfterMs}ms`, cloudDisks: true, assumePorts: true }
+    }),
     manifests
   }
 }

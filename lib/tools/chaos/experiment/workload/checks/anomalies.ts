@@ -5,6 +5,7 @@ import type { RunClock } from '../../../probe/index.js'
 import type { DataWorkload } from '../../experiment.js'
 import type { FaultPeriod } from '../../timeline.js'
 import type { Operation } from '../history.js'
+import type { Server } from './fidelity.js'
 
 /** The id and the title of the finding for each anomaly. */
 export const anomalyFindings = {
@@ -43,6 +44,8 @@ export interface RecordedRun {
   readonly workload: DataWorkload
   readonly history: readonly Operation[]
   readonly faults: readonly FaultPeriod[]
+  /** The pods that may have held the data, at the start and at the end. */
+  readonly servers?: readonly Server[]
   /** Descriptions show the cluster's times. Without a clock, those are the history's. */
   readonly clock?: RunClock
   /** Why the read before the first write failed, or an empty string. */

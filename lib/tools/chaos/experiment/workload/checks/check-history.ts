@@ -1,4 +1,5 @@
-// Decides what a workload's history shows. An anomaly that the workload does not tolerate always fails the check.
+// Decides what a workload's history shows. An anomaly that the workload does not tolerate fails the check, unless
+// kabuki itself can have caused it.
 
 import { formatCount } from '../../../../../runtime/std/index.js'
 import { formatValue, wordsOf } from '../command-output.js'
@@ -9,6 +10,7 @@ import { checkOutages, findFailovers, findOutages } from './availability.js'
 import { checkRegister } from './check-register.js'
 import { checkSet } from './check-set.js'
 import { coverageWarnings, findMissingEvidence } from './coverage.js'
+import { findHarmlessPowerLoss, findImitatedServers, findMissedSyncs } from './fidelity.js'
 
 const anomaliesListedMax = 100
 
@@ -21,11 +23,13 @@ export function checkHistory(run: RecordedRun): {
   readonly report: WorkloadReport
   readonly marked: readonly Operation[]
 } {
-  const { workload, history } = run
+  const { workload, history, faults, servers = [] } = run
   const [checked, outages] = [checkData(run), findOutages(run)]
   const all = [...checked.anomalies, ...checkOutages(run, outages)]
-  const violations = all.filter(anomaly => !isTolerated(workload, anomaly))
-  const doubt = checked.doubt || findMissingEvidence(run)
+  const untolerated = all.filter(anomaly => !isTolerated(workload, anomaly))
+  const excuse = findImitatedServers(servers) || (untolerated.length > 0 ? findMissedSyncs(servers, faults) : '')
+  const violations = excuse === '' ? untolerated : []
+  const doubt = excuse || checked.doubt || findMissingEvidence(run) || findHarmlessPowerLoss(servers, faults)
   const result = violations.length > 0 ? 'failed' : doubt === '' ? 'passed' : 'unknown'
   const counted = history.filter(({ kind, isFinal }) => kind === 'read' || !isFinal)
   const count = (kind: Operation['kind'], ...outcomes: Operation['outcome'][]): number =>
@@ -59,7 +63,7 @@ export function checkHistory(run: RecordedRun): {
       name: anomaly.name,
       count: anomaly.count,
       description: anomaly.description,
-      isTolerated: !violations.includes(anomaly)
+      isTolerated: !untolerated.includes(anomaly)
     })),
     anomalies: violations
       .flatMap(({ name, operations }) =>

@@ -55,8 +55,8 @@ export function checkRegister(run: RecordedRun): CheckResult {
     name === 'stale' && operations[0]?.isFinal === true && anomalies.at(-1)?.name === 'lost'
   return {
     anomalies: [...anomalies.filter(anomaly => !isAlsoLost(anomaly)), ...(end?.anomalies ?? [])],
-    doubt: doubts[0] ?? end?.doubt ?? '',
-    warnings: missingKeyWarnings(run)
+    doubt: doubts[0] ?? (end?.doubt || findMissingKey(run)),
+    warnings: []
   }
 }
 
@@ -81,10 +81,8 @@ function explainViolation({ value, invokedMs }: Operation, history: readonly Ope
   return `although the newer value ${newer.value} was ${newer.kind === 'read' ? 'read' : 'acknowledged'} at ${formatSeconds(toClusterMs(clock, newer.returnedMs))}`
 }
 
-function missingKeyWarnings({ history, initialReadFailure }: RecordedRun): string[] {
+function findMissingKey({ history, initialReadFailure }: RecordedRun): string {
   const count = history.filter(({ kind, failure }) => kind === 'read' && failure === initialReadFailure).length
-  if (initialReadFailure === '' || count === 0) return []
-  return [
-    `${formatCount(count, 'read')} failed in the same way as before the first write (${initialReadFailure}), so the value may have been lost: make \`read\` succeed for a missing key`
-  ]
+  if (initialReadFailure === '' || count === 0) return ''
+  return `${formatCount(count, 'read')} failed in the same way as before the first write (${initialReadFailure}), so the value may have been lost: make \`read\` succeed for a missing key`
 }

@@ -17,7 +17,7 @@ import { judgeFailedFinalRead, lateOperations } from './failed-final-read.js'
 import { ValueTable } from './value-table.js'
 
 /** A value that none of the `reads` returned is gone. There are none if the final state is unknown. */
-interface FinalState extends Partial<CheckResult> {
+interface FinalState extends Partial<Omit<CheckResult, 'warnings'>> {
   readonly reads?: readonly SetRead[]
 }
 
@@ -39,8 +39,7 @@ export function checkSet(run: RecordedRun): CheckResult {
   const {
     reads: final,
     anomalies = [],
-    doubt = '',
-    warnings = []
+    doubt = ''
   } = (workload.consumes ? drainedState : settledState)(run, table, reads)
   const [returned, acknowledged] = [table.countReturned(reads), table.writes.filter(isSuccessful)]
   const gone = new Set(final && table.select(table.countReturned(final), count => count === 0))
@@ -54,7 +53,7 @@ export function checkSet(run: RecordedRun): CheckResult {
     : table.select(table.countReturned(reads, true), count => count > 0)
   const failed = table.select(returned, (count, { outcome }) => count > 0 && outcome === 'fail')
   const dirty = table.select(returned, (count, write) => count > 0 && write.outcome === 'info' && gone.has(write))
-  const mayBePaged = !workload.consumes && !faults.some(({ isPowerLoss }) => isPowerLoss)
+  const mayBePaged = !workload.consumes && !faults.some(({ unpowered }) => unpowered !== undefined)
   const areOldest = mayBePaged && lost.length > 0 && lost.every((write, index) => write === acknowledged[index])
   return {
     anomalies: [
@@ -89,12 +88,9 @@ export function checkSet(run: RecordedRun): CheckResult {
       )
     ],
     doubt,
-    warnings: [
-      ...warnings,
-      ...(areOldest
-        ? ['the lost writes are the oldest ones, so check that `read` prints all values and not only recent ones']
-        : [])
-    ]
+    warnings: areOldest
+      ? ['the lost writes are the oldest ones, so check that `read` prints all values and not only recent ones']
+      : []
   }
 }
 
@@ -153,16 +149,15 @@ function settledState(run: RecordedRun, table: ValueTable, reads: readonly SetRe
   const failed = history.filter(
     read => isFinalRead(read) && !isSuccessful(read) && read.invokedMs > (last[0] as SetRead).invokedMs
   )
+  if (hasRelapsed && workload.tolerate?.includes('divergent') !== true)
+    return {
+      reads: last,
+      doubt: `only some final reads were correct after ${formatDuration(workload.settleMs)}, so the replicas may disagree: raise \`settle\` if they need longer`
+    }
+  if (failed.length <= 1) return { reads: last }
   return {
     reads: last,
-    ...(hasRelapsed &&
-      workload.tolerate?.includes('divergent') !== true && {
-        doubt: `only some final reads were correct after ${formatDuration(workload.settleMs)}, so the replicas may disagree: raise \`settle\` if they need longer`
-      }),
-    warnings:
-      failed.length > 1
-        ? [`some final reads kept failing, so a replica may not have been checked: ${failed[0]?.failure}`]
-        : []
+    doubt: `some final reads kept failing, so a replica may not have been checked (${failed[0]?.failure}): make the steps wait until every replica is ready`
   }
 }
 

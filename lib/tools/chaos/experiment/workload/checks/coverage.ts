@@ -1,4 +1,4 @@
-// Says what a history without anomalies does not prove. A pass needs enough successful operations, writes near a
+// Says what a history without anomalies does not prove. A pass needs enough successful operations, writes near each
 // fault, and the failovers that the experiment relies on.
 
 import { firstLines, firstNames, formatCount } from '../../../../../runtime/std/index.js'
@@ -34,7 +34,17 @@ export function findMissingEvidence(run: RecordedRun): string {
   const injected = faults.filter(({ isOtherStep }) => isOtherStep !== true)
   const relevant = injected.length > 0 ? injected : faults
   const untested = untestedFaults({ ...run, faults: relevant })
-  return relevant.length > 0 && untested.length === relevant.length ? describeUntested(untested) : ''
+  // Without faults, other steps disrupt the application. Not each of them does.
+  if (untested.length > 0 && (injected.length > 0 || untested.length === relevant.length))
+    return describeUntested(untested)
+  const missed = injected.find(fault => isBetweenOperations(fault, history))
+  return missed === undefined ? '' : `no operation ran during ${missed.description}: lower \`every\``
+}
+
+function isBetweenOperations({ atMs, untilMs }: FaultPeriod, history: readonly Operation[]): boolean {
+  const overlaps = ({ invokedMs, returnedMs, found }: Operation): boolean =>
+    found === undefined && invokedMs <= untilMs && returnedMs >= atMs
+  return untilMs - atMs >= lastingFaultMsMin && !history.some(overlaps)
 }
 
 function untestedFaults({ history, faults }: RecordedRun): FaultPeriod[] {
@@ -63,15 +73,7 @@ export function coverageWarnings(run: RecordedRun): string[] {
   const untested = untestedFaults(run)
   const unusual = run.history.filter(({ unusualOutput, outcome }) => unusualOutput !== undefined && outcome !== 'ok')
   const warnings = untested.length > 0 ? [describeUntested(untested)] : []
-  const missed = run.faults.find(
-    ({ atMs, untilMs }) =>
-      untilMs - atMs >= lastingFaultMsMin &&
-      !run.history.some(
-        ({ invokedMs, returnedMs, found }) => found === undefined && invokedMs <= untilMs && returnedMs >= atMs
-      )
-  )
-  if (missed !== undefined) warnings.push(`no operation ran during ${missed.description}: lower \`every\``)
-  if (run.faults.filter(({ isPowerLoss }) => isPowerLoss).length === 1)
+  if (run.faults.filter(({ unpowered }) => unpowered !== undefined).length === 1)
     warnings.push(
       'a database that syncs late, but several times a second, can pass one power loss by chance: repeat the fault, and lower `every`'
     )

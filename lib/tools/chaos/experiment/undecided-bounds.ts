@@ -1,0 +1,51 @@
+// Finds the bounds of a probe whose result could be another for a real client.
+
+import { callsMin, couldBeWorse, type ProbeDoubt, type ProbeReport } from '../probe/index.js'
+import type { Bounds, ProbeWithBounds } from './experiment.js'
+import { isBounded, isWithin } from './value-parsers.js'
+
+interface Figure {
+  readonly bounds: Bounds
+  readonly value: number | undefined
+  /** The most extreme values that the figure can have. */
+  readonly worse: number
+  readonly better: number
+  readonly doubts: readonly ProbeDoubt[]
+}
+
+const durationLimits = { worse: Number.MAX_SAFE_INTEGER, better: 0 }
+
+const singleCallDoubt = couldBeWorse('the run ended before its second call: lower `every`, or add a `wait` step')
+const simulatedLatencyDoubt = couldBeWorse(
+  'latency in the simulator does not include the time that a server computes: remove that bound, or run it on threads'
+)
+
+/** Whether the bounds give different results between the measured value and the extreme one. */
+function isOpen({ bounds, value, ...limits }: Figure, couldBe: ProbeDoubt['couldBe']): boolean {
+  if (value === undefined) return false
+  if (isWithin(value, bounds)) return !isWithin(limits[couldBe], bounds)
+  const range = { atLeast: Math.min(value, limits[couldBe]), atMost: Math.max(value, limits[couldBe]) }
+  return [bounds.atLeast, bounds.atMost].some(bound => bound !== undefined && isWithin(bound, range))
+}
+
+/**
+ * Returns, for each check of `checkProbeBounds` and in the same order, the reasons why it has no verdict. A check
+ * without a reason has one.
+ */
+export function doubtsAboutBounds(probe: ProbeWithBounds, report: ProbeReport, isSimulated = false): string[][] {
+  const doubts = report.calls < callsMin ? [singleCallDoubt, ...report.doubts] : report.doubts
+  const latencyDoubts = isSimulated ? [...doubts, simulatedLatencyDoubt] : doubts
+  const figures: Figure[] = [
+    { bounds: probe.answered, value: report.share, worse: 0, better: 1, doubts },
+    { bounds: probe.longestOutageMs, value: report.longestOutageMs, ...durationLimits, doubts },
+    ...probe.latencyMs.map(({ percentile, bounds }) => ({
+      bounds,
+      value: report.latencyMs?.[percentile],
+      ...durationLimits,
+      doubts: latencyDoubts
+    }))
+  ]
+  return figures
+    .filter(({ bounds }) => isBounded(bounds))
+    .map(figure => figure.doubts.filter(({ couldBe }) => isOpen(figure, couldBe)).map(({ text }) => text))
+}

@@ -1,0 +1,12 @@
+// A doubt says why a real client could have seen other figures than a probe did. A bound that depends on it has no
+// verdict.
+
+export interface ProbeDoubt {
+  /** Whether the figures of a real client could be worse or better. */
+  readonly couldBe: 'worse' | 'better'
+  /** The reason, and what to do. */
+  readonly text: string
+}
+
+export const couldBeWorse = (text: string): ProbeDoubt => ({ couldBe: 'worse', text })
+export const couldBeBetter = (text: string): ProbeDoubt => ({ couldBe: 'better', text })
