@@ -11,7 +11,7 @@ const widthDefault = 80 // Some terminals report no width.
 const closedOutputCodes = ['EPIPE', 'EIO', 'ERR_STREAM_DESTROYED'] // EIO means that the terminal was closed.
 
 /** Prints output for programs, such as JSON or a script. It is the same however kabuki was started. */
-export const writeData = (text: string): void => void process.stdout.write(toPrintable(text))
+export const writeData = (text: string): void => void writeAllData(text).catch(reportLostOutput)
 export const writeJson = (value: unknown): void => writeData(`${JSON.stringify(value, null, 2)}\n`)
 /** Prints text for people. */
 export const write = (text: string): void => writeData(withNpxPrefix(text))
@@ -32,11 +32,16 @@ export const exitWhenWritten = (): void => void process.stdout.write('', () => w
 /** Call this once, before anything is printed. */
 export function handleOutputErrors(): void {
   process.stderr.on('error', () => undefined)
-  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (closedOutputCodes.includes(error.code ?? '')) return
-    writeError(`kabuki: the output cannot be written (${error.code})\n`)
-    failOnExit()
-  })
+  process.stdout.on('error', reportLostOutput)
+}
+
+let hasLostOutput = false
+
+function reportLostOutput({ code }: NodeJS.ErrnoException): void {
+  if (hasLostOutput || closedOutputCodes.includes(code ?? '')) return
+  hasLostOutput = true
+  writeError(`kabuki: the output cannot be written (${code})\n`)
+  failOnExit()
 }
 
 /** Text stays unwrapped in a pipe, so that it can be searched. */

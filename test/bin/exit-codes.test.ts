@@ -2,10 +2,11 @@
 
 import '../slow.js'
 import { spawnSync } from 'node:child_process'
-import { existsSync, openSync } from 'node:fs'
+import { openSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
+import { skipUnlessLinux } from '../prerequisites.js'
 import { registerSource, writeSystemFile } from '../tools/user-actors/fixture-run-user-files.js'
 
 const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
@@ -43,9 +44,18 @@ t.test('a crash and an undecided history give 2', { timeout }, async t => {
   t.equal(node(['--require', join(folder, 'crash.cjs'), command, 'check', 'good.jsonl']).status, 2)
 })
 
-t.test('a pass that cannot be printed gives 2', { skip: !existsSync('/dev/full') && 'needs /dev/full' }, async t => {
+t.test('a pass that cannot be printed gives 2', { skip: skipUnlessLinux }, async t => {
   const stdio = ['ignore', openSync('/dev/full', 'w'), 'pipe']
   t.match(node([command, 'check', 'good.jsonl'], { stdio }), { status: 2, stderr: /cannot be written \(ENOSPC\)/ })
+})
+
+t.test('a report that is cut off in its file gives 2', { skip: skipUnlessLinux }, async t => {
+  const script = 'printf %500s > report; ulimit -f 1; exec "$@" >> report'
+  const args = ['-c', script, 'sh', process.execPath, command, 'check', 'good.jsonl']
+  t.match(spawnSync('sh', args, { cwd: folder, encoding: 'utf8' }), {
+    status: 2,
+    stderr: /cannot be written \(EFBIG\)/
+  })
 })
 
 t.test('random faults do not pass without a fault', { timeout }, async t => {
