@@ -103,7 +103,7 @@ t.test('an option that a host would not apply cannot vary', async t => {
     kabuki('study', 'flags.yaml', '--threads', '--allow-host-access').stderr,
     '--election-timeout=1000 in `flags`'
   )
-  t.match(kabuki('study', 'fixed.yaml', '--seeds', '1').stderr, 'cannot vary, because the simulator always uses')
+  t.match(kabuki('study', 'fixed.yaml', '--seeds', '1').stderr, 'the simulator supports only each')
 })
 
 for (const host of ['--jobs=1', '--threads'])
