@@ -1,4 +1,4 @@
-// `npm run test:long` sets KABUKI_LONG, and runs every test file that imports this one.
+// `npm run test:long` sets KABUKI_LONG, and runs every test file with `.long` in its name.
 
 export const isLong = process.env.KABUKI_LONG === '1'
 

@@ -1,8 +1,7 @@
 // The parts of `npm run test:long`. Their files start in this order, so the longest come first. Those that run alone
 // start last.
 //
-// A test file belongs to test:long if it imports `long.ts`, directly or through a helper. It runs in the first part
-// that matches its path. The last part matches everything, so no file can be left out.
+// A file runs in the first part that matches its path. The last part matches everything, so no file can be left out.
 
 interface Part {
   readonly name: string

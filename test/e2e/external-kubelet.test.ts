@@ -1,7 +1,6 @@
 // Tests a node with an external kubelet, which is not an actor in the cluster. A server in this file mocks the kubelet.
 // Like upstream's kubelet, it supports the remote command protocol only up to version 4.
 
-import '../quick.js'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'

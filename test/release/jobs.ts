@@ -5,13 +5,13 @@ import { delimiter, join } from 'node:path'
 import { missingClient } from '../../build/kubectl-helm-binaries.js'
 import { kubernetesVersions } from '../../lib/kubernetes/feature-gates/index.js'
 import { partOf, parts } from '../parts.js'
-import { findTestFiles, hasLongTests, usesClusterHarness } from '../runner/test-files.js'
+import { findTestFiles, isInTier, usesClusterHarness } from '../runner/test-files.js'
 import { type Job, timeoutMsOf } from './run-jobs.js'
 
 const node = process.execPath
 const tools = join(process.env.KABUKI_TEST_TOOLS ?? '/opt/kabuki-test-tools', 'bin')
 const prometheus = join(tools, 'prometheus')
-const longFiles = findTestFiles().filter(hasLongTests)
+const longFiles = findTestFiles().filter(file => isInTier(file, 'long'))
 const noKubectl = missingClient('kubectl')
 const longVariables = { KABUKI_LONG: '1', PATH: tools + delimiter + process.env.PATH }
 
@@ -20,7 +20,7 @@ export const longJobs: readonly Job[] = parts.flatMap(part =>
     .filter(file => partOf(file) === part)
     .map(file => ({
       part: part.name,
-      name: file.replace('.test.js', ''),
+      name: file.replace(/\..*/, ''),
       command: [node, 'dist/test/runner/main.js', file],
       variables: { ...longVariables, TAP_TIMEOUT: String(timeoutMsOf(part) / 1000) },
       missing: usesClusterHarness(file) && noKubectl,

@@ -10,7 +10,7 @@ import { Report, sourcePathOf } from './report.js'
 import { runSuites } from './run-suites.js'
 import { selectFiles } from './select.js'
 import { type Suite, suitesOf } from './suites.js'
-import { findTestFiles, hasOnlyLongTests, hasRootTests, isSlow, testRoot, usesClusterHarness } from './test-files.js'
+import { findTestFiles, hasOnlyLongTests, isInTier, testRoot, usesClusterHarness } from './test-files.js'
 
 const usage = `Usage:
   npm test                  Runs the quick tests.
@@ -48,7 +48,7 @@ function filesAt(path: string): string[] {
     exitWith(`No test file matches "${path}".\nName a folder or a file below test, such as store/raft.`)
   if (files.some(isRunnable)) return files.filter(isRunnable)
   return exitWith(
-    `${sourcePathOf(files[0])} has only long tests. To run them:\n  npm run test:long -- ${files[0].replace('.test.js', '')}`
+    `${sourcePathOf(files[0])} has only long tests. To run them:\n  npm run test:long -- ${files[0].replace(/\..*/, '')}`
   )
 }
 
@@ -57,9 +57,9 @@ const { values, positionals } = parseArguments()
 function chooseFiles(): string[] {
   const named = [...new Set(positionals.flatMap(filesAt))]
   const candidates = positionals.length > 0 ? named : allFiles.filter(isRunnable)
-  if (values.root) return candidates.filter(hasRootTests)
-  if (values.slow) return candidates.filter(isSlow)
-  return positionals.length > 0 ? candidates : candidates.filter(file => !isSlow(file))
+  if (values.root) return candidates.filter(file => isInTier(file, 'root'))
+  if (values.slow) return candidates.filter(file => isInTier(file, 'slow'))
+  return positionals.length > 0 ? candidates : candidates.filter(file => !isInTier(file, 'slow'))
 }
 
 const chosen = chooseFiles()

@@ -4,11 +4,11 @@ import { readdirSync } from 'node:fs'
 import t from 'tap'
 import { selectFiles } from './select.js'
 import { suitesOf } from './suites.js'
-import { findTestFiles, hasOnlyLongTests, isSlow } from './test-files.js'
+import { findTestFiles, imports, isInTier, tiersOf } from './test-files.js'
 
 t.test('a path selects a folder, a file, or the files that start with it', async t => {
   const log = 'store/raft/log.test.js'
-  const logSync = 'store/raft/log-sync.test.js'
+  const logSync = 'store/raft/log-sync.slow.test.js'
   const rafting = 'store/rafting.test.js'
   const files = [log, logSync, rafting]
   const rows = [
@@ -37,11 +37,18 @@ t.test('each file runs in exactly one process', async t => {
   t.strictSame(sharedClusterTests, [])
 })
 
-t.test('a folder or an import makes a file slow', async t => {
-  t.ok(isSlow('e2e/command.test.js'))
-  t.ok(isSlow('runner/main.test.js'))
-  t.notOk(isSlow('e2e/pod-certificates.test.js'))
-  t.notOk(isSlow('journeys/lose-a-leader-and-a-node.test.js'))
+t.test('the name of a file says which commands run it', async t => {
+  t.strictSame(tiersOf('store/log.test.js'), ['quick'])
+  t.strictSame(tiersOf('e2e/kill.slow.long.test.js'), ['slow', 'long'])
+  const misnamed = findTestFiles().filter(file => !/^(quick|slow|long)(,long)?(,root)?$/.test(tiersOf(file).join()))
+  t.strictSame(misnamed, [])
+})
+
+t.test('no command misses a file that has tests for it', async t => {
+  for (const tier of ['long', 'root'] as const) {
+    const missed = findTestFiles().filter(file => imports(file, `${tier}.js`) && !isInTier(file, tier))
+    t.strictSame(missed, [], `add .${tier} to the names of these files`)
+  }
 })
 
 const foldersIn = (parent: string): string[] =>
@@ -50,7 +57,7 @@ const foldersIn = (parent: string): string[] =>
     .map(({ name }) => `${parent}/${name}`)
 
 t.test('every folder of lib has quick tests', async t => {
-  const quick = findTestFiles().filter(file => !isSlow(file) && !hasOnlyLongTests(file))
+  const quick = findTestFiles().filter(file => isInTier(file, 'quick'))
   const folders = ['lib', 'lib/tools', 'lib/hosts', 'lib/observability'].flatMap(foldersIn)
   t.ok(folders.length > 10)
   for (const folder of folders) t.not(selectFiles(quick, `${folder}/`).length, 0, folder)

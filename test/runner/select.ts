@@ -10,7 +10,7 @@ export function selectFiles(files: readonly string[], path: string): string[] {
   const name = posix
     .normalize(`${path.replaceAll('\\', '/')}/`)
     .replace(/^\.\/$|^(dist\/)?(test|lib)\//, '')
-    .replace(/(\.test)?(\.[jt]sx?)?\/$/, '')
-  const exact = files.filter(file => file === `${name}.test.js` || file.startsWith(`${name}/`))
+    .replace(/(\.[a-z]+)*\/$/, '')
+  const exact = files.filter(file => file.startsWith(`${name}.`) || file.startsWith(`${name}/`))
   return exact.length > 0 ? exact : files.filter(file => file.startsWith(name))
 }

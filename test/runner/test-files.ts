@@ -1,8 +1,7 @@
 // Finds the compiled test files, and says which command runs each. A file is named by its path below `dist/test`.
-//
-// A file's folder and its imports decide. An import also counts if it is made by a helper that the file uses.
 
 import { readFileSync } from 'node:fs'
+import { posix } from 'node:path'
 import { listRecursively } from '../host.js'
 
 export const testRoot = new URL('../', import.meta.url)
@@ -12,17 +11,20 @@ export const findTestFiles = (): string[] =>
     .filter(name => name.endsWith('.test.js'))
     .sort()
 
-/** The files in these folders start whole clusters or build bundles, so they are slow unless they say otherwise. */
-const slowFolders = ['e2e/', 'mutation/']
+export type Tier = 'quick' | 'slow' | 'long' | 'root'
 
-export const isSlow = (file: string): boolean =>
-  slowFolders.some(folder => file.startsWith(folder)) ? !imports(file, 'quick.js') : imports(file, 'slow.js')
-export const hasLongTests = (file: string): boolean => imports(file, 'long.js')
-export const hasOnlyLongTests = (file: string): boolean => imports(file, 'long-only.js')
-export const hasRootTests = (file: string): boolean => imports(file, 'root.js')
+/** Returns the words between a file's name and `.test`, such as `slow` and `long` in `kill.slow.long.test.js`. */
+export function tiersOf(file: string): Tier[] {
+  const words = posix.basename(file).split('.').slice(1, -2)
+  return words.length === 0 ? ['quick'] : (words as Tier[])
+}
+
+export const isInTier = (file: string, tier: Tier): boolean => tiersOf(file).includes(tier)
+export const hasOnlyLongTests = (file: string): boolean => tiersOf(file)[0] === 'long'
 export const usesClusterHarness = (file: string): boolean => imports(file, 'e2e/cli-cluster-harness.js')
 
-function imports(file: string, helper: string): boolean {
+/** An import also counts if one of the file's helpers makes it. */
+export function imports(file: string, helper: string): boolean {
   const reached = new Set([new URL(file, testRoot).href])
   for (const url of reached) for (const imported of directImportsOf(url)) reached.add(imported)
   return reached.has(new URL(helper, testRoot).href)

@@ -1,4 +1,4 @@
-// Table rows for API rules. test/kubernetes/apiserver/faults.test.ts tests each effect in detail.
+// Table rows for API rules. test/kubernetes/apiserver/faults.slow.test.ts tests each effect in detail.
 
 import type { ClusterUnderTest } from '../cluster-under-test.js'
 import { isWorking } from '../health-checks.js'

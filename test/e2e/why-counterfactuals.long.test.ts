@@ -1,0 +1,40 @@
+// Clusters on threads confirm the causes that `kabuki why` names, while the test waits and while it advances the clock.
+
+import t from 'tap'
+import { skipUnlessLong } from '../long.js'
+import { assertVerdicts, judgePlan } from '../observability/history/counterfactuals/judge.js'
+import { planFaults } from '../observability/history/counterfactuals/plan.js'
+import { threadedRunOf } from '../observability/history/counterfactuals/threaded-run.js'
+import { createPool } from './pool.js'
+
+const timeout = 3_000_000
+const answersMin = 50
+const seedsAtOnce = 6
+const withCluster = createPool(10)
+/** Starting a cluster takes seconds of CPU time, which the running clusters must not feel. */
+const withStart = createPool(1)
+
+t.setTimeout(timeout)
+
+function judgeSeed(seed: number, mode: 'wait' | 'advance') {
+  const plan = planFaults(seed, 'threads')
+  const run = threadedRunOf(plan.options, mode, withStart)
+  return judgePlan(seed, plan, (faults, options) => withCluster(() => run(faults, options)))
+}
+
+for (const [mode, firstSeed] of [
+  ['advance', 5_001],
+  ['wait', 6_001]
+] as const)
+  t.test(
+    `a change needs the faults that its answer names, if the test uses ${mode}`,
+    { skip: skipUnlessLong, timeout },
+    async t => {
+      const verdicts = []
+      for (let seed = firstSeed; verdicts.length < answersMin; seed += seedsAtOnce) {
+        const batch = Array.from({ length: seedsAtOnce }, (_, index) => judgeSeed(seed + index, mode))
+        verdicts.push(...(await Promise.all(batch)).flat())
+      }
+      assertVerdicts(t, verdicts, 0.98)
+    }
+  )

@@ -1,0 +1,32 @@
+// Tests that a cluster with three control machines keeps working without any one of them.
+
+import t from 'tap'
+import { Cluster, conditionOf, inDefault, podOf } from './simulated-cluster.js'
+
+const machines = ['control-0', 'control-1', 'control-2']
+
+for (const action of ['kill', 'pause', 'partition'])
+  for (const machine of machines)
+    t.test(`new pods start within a minute after a ${action} of ${machine}`, async t => {
+      const cluster = new Cluster({ nodes: 2, apiservers: 3, controllerManagers: 3, schedulers: 3 })
+      const others = machines.filter(other => other !== machine)
+      const apiserver = `${others[0]}/apiserver`
+      const template = { ...podOf('web'), metadata: { labels: { app: 'web' } } }
+      const spec = { replicas: 2, selector: { matchLabels: { app: 'web' } }, template }
+      const create = () =>
+        cluster.send(
+          'POST',
+          '/apis/apps/v1/namespaces/default/replicasets',
+          { metadata: { name: 'web' }, spec },
+          apiserver
+        )
+      const pods = () => JSON.parse(cluster.send('GET', `${inDefault}/pods`, undefined, apiserver).text).items ?? []
+      cluster.wait(5)
+      const startedMs = cluster.world.nowMs
+      if (action === 'partition') cluster.inject(action, [machine, others.join()])
+      else cluster.inject(action, machine, action === 'kill' ? { stayDown: true } : {})
+      cluster.until('the ReplicaSet exists', () => [201, 409].includes(create().status))
+      cluster.until('two pods are ready', () => pods().filter(pod => conditionOf(pod, 'Ready') === 'True').length >= 2)
+      const seconds = (cluster.world.nowMs - startedMs) / 1000
+      t.ok(seconds <= 60, `${seconds} s`)
+    })

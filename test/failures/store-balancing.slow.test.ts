@@ -1,0 +1,57 @@
+// Tests that one bad store member stalls a third of the requests, because upstream's API server asks all in turn.
+
+import t from 'tap'
+import { Cluster, inDefault } from './simulated-cluster.js'
+
+const configMaps = `${inDefault}/configmaps`
+
+/** Starts a cluster whose API server and store leader are on control-0, and lets a fault take effect. */
+function startWithFault(options: object, action: string, targets: string[], faultOptions = {}): Cluster {
+  const cluster = new Cluster({ nodes: 0, ...options })
+  cluster.request('POST', configMaps, { metadata: { name: 'read' } })
+  cluster.inject(action, targets, faultOptions)
+  cluster.wait(10)
+  return cluster
+}
+
+const write = (cluster: Cluster, apiserver?: string) =>
+  cluster.send('POST', configMaps, { metadata: { generateName: 'write-' } }, apiserver)
+const read = (cluster: Cluster) => cluster.send('GET', `${configMaps}/read`)
+
+/** Sends requests one after the other, and counts those that take a second or more. */
+function countStalls(cluster: Cluster, count: number, send: (cluster: Cluster) => { seconds: number }): number {
+  let stalls = 0
+  for (let sent = 0; sent < count; sent++) {
+    if (send(cluster).seconds >= 1) stalls++
+    cluster.wait(0.5)
+  }
+  return stalls
+}
+
+t.test('a follower with a slow disk stalls a third of the requests until it is healed', async t => {
+  const cluster = startWithFault({}, 'slow-disk', ['control-2/store'], { delayMs: 2000 })
+  t.equal(countStalls(cluster, 12, write), 4)
+  const stalledReads = countStalls(cluster, 30, read)
+  t.ok(stalledReads >= 5 && stalledReads <= 15, `${stalledReads} of 30 reads stall`)
+  cluster.inject('heal', [], { all: true })
+  cluster.wait(5)
+  t.equal(countStalls(cluster, 6, write), 0)
+})
+
+t.test('a follower that is cut off from its leader stalls the requests of an API server that reaches both', async t => {
+  const cluster = startWithFault({ apiservers: 2 }, 'partition', ['control-0', 'control-2'])
+  const writes = Array.from({ length: 6 }, () => write(cluster, 'control-1/apiserver'))
+  t.strictSame(new Set(writes.map(({ status, seconds }) => `${status} ${seconds}`)), new Set(['201 0', '201 7']))
+})
+
+t.test('a killed follower stalls nothing', async t => {
+  const cluster = startWithFault({ electionTimeoutMs: 1000 }, 'kill', ['control-2/store'], { stayDown: true })
+  t.equal(countStalls(cluster, 6, write), 0)
+})
+
+t.test("a silent follower stalls requests only with etcd's timing, and only until its connection closes", async t => {
+  t.equal(countStalls(startWithFault({}, 'pause', ['control-2/store']), 6, write), 0)
+  const cluster = startWithFault({ electionTimeoutMs: 1000 }, 'pause', ['control-2/store'])
+  t.ok(countStalls(cluster, 9, write) > 0)
+  t.equal(countStalls(cluster, 6, write), 0)
+})
