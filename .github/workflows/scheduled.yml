@@ -25,7 +25,7 @@ jobs:
       - run: npm run build
       - id: list
         run: |
-          names="$(node dist/test/release/long-tests.js --parts)"
+          names="$(node dist/test/support/release/long-tests.js --parts)"
           echo "names=$names" >> "$GITHUB_OUTPUT"
 
   long:

@@ -6,7 +6,7 @@
 import { apiVersionOf, type Kind } from '../../lib/kubernetes/kinds/index.js'
 import type { ApiObject } from '../../lib/kubernetes/object/index.js'
 import { seededRandom } from '../../lib/runtime/std/index.js'
-import { basesOf, Mutator, modelsOf } from '../kubernetes/kinds/random-objects.js'
+import { basesOf, Mutator, modelsOf } from '../unit/kubernetes/kinds/random-objects.js'
 import { onBoth, type Pair, type Server } from './api-server-client.js'
 import type { Report } from './report.js'
 import { collectionOf, toComparable } from './scenario-context.js'

@@ -2,7 +2,6 @@
 // their output with the guide. Also checks that the TypeScript examples in the pages about actors compile under
 // `strict`.
 
-import { packInto } from '../packed-tarball.js'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -11,8 +10,9 @@ import * as path from 'node:path'
 import t, { type Test } from 'tap'
 import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { kubectlEnv, portStart } from '../e2e/cli-cluster-harness.js'
-import { skipUnlessLong } from '../long.js'
-import { openChromium, unlessChromium } from '../tools/dashboard/browser.js'
+import { skipUnlessLong } from '../support/long.js'
+import { packInto } from '../support/packed-tarball.js'
+import { openChromium, unlessChromium } from '../unit/tools/dashboard/browser.js'
 import { matchOutput } from './match-output.js'
 import { parsePage } from './parse-page.js'
 

@@ -3,7 +3,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { runGuide } from './guide-runner.js'
 import { parsePage } from './parse-page.js'
 

@@ -3,7 +3,7 @@
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { runGuide } from './guide-runner.js'
 
 const text = readFileSync('docs/reference/explore.md', 'utf8')

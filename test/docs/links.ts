@@ -3,7 +3,7 @@
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { posix } from 'node:path'
-import { listRecursively } from '../host.js'
+import { listRecursively } from '../support/host.js'
 
 export interface TextFile {
   readonly path: string

@@ -24,7 +24,7 @@ import { describeMessage } from '../../lib/tools/dashboard/views/messages/messag
 import { workloads } from '../../lib/tools/sim-command/workloads/index.js'
 import { loadSystem } from '../../lib/tools/user-actors/index.js'
 import { compile, importCompiled } from '../../lib/tools/user-actors/node/index.js'
-import { playgroundActors } from '../tools/dashboard/playground/fixture-cluster.js'
+import { playgroundActors } from '../unit/tools/dashboard/playground/fixture-cluster.js'
 
 const stepUs = 1_000_000
 // The Raft view opens before the events of interest, and the reader steps forward from there.

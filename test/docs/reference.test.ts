@@ -9,7 +9,7 @@ import { camelCase, catalogue } from '../../lib/faults/index.js'
 import { versionVariable } from '../../lib/kubernetes/feature-gates/index.js'
 import { defaultClusterConfig } from '../../lib/kubernetes/topology/index.js'
 import { RunningCluster } from '../../lib/testing/start-cluster.js'
-import { effectsTable } from '../faults/effects/record-and-tabulate-outcomes.js'
+import { effectsTable } from '../unit/faults/effects/record-and-tabulate-outcomes.js'
 import { commandsPage } from './generate-command-reference.js'
 import { experimentSchema } from './generate-experiment-schema.js'
 

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { isCollectable } from '../../lib/kubernetes/controllers/discovery.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { TestCluster, until } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong

@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { compare } from './advance-equals-waiting/compare.js'
 import { faultKinds, noFault, type Pair, pairs } from './advance-equals-waiting/pairs.js'
 import {

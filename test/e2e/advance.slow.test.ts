@@ -1,5 +1,5 @@
 // Tests that the components experience the time by which the clock is advanced, and that programs outside do not.
-// advance-equals-waiting.test.ts compares every fault with waiting.
+// advance-equals-waiting.long.test.ts compares every fault with waiting.
 
 import { once } from 'node:events'
 import { createServer } from 'node:https'

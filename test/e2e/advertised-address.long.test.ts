@@ -11,7 +11,7 @@ import * as path from 'node:path'
 import t from 'tap'
 import { Lab, type Machine, rerunInOwnNetwork } from '../../build/emulated-machines/index.js'
 import { unauthenticatedLimits } from '../../lib/io/http/node/unauthenticated-connections.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { command, run, until } from './cli-cluster-harness.js'
 import { isReady, pod, service } from './real-nodes/multi-machine-cluster.js'
 

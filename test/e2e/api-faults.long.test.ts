@@ -7,8 +7,8 @@ import { promisify } from 'node:util'
 import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { startCluster } from '../../lib/testing/index.js'
-import { noKubectl } from '../kubernetes/apiserver/fixture-cluster.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
+import { noKubectl } from '../unit/kubernetes/apiserver/fixture-cluster.js'
 
 const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
 const skip = skipUnlessLong || noKubectl

@@ -1,8 +1,8 @@
 // Tests probes of a server that has nothing at `/`, and of a container that only simulates a server.
 
 import t from 'tap'
-import { skipUnlessLong } from '../long.js'
-import { deployment, listOf, service } from '../tools/chaos/scenarios/manifests.js'
+import { skipUnlessLong } from '../support/long.js'
+import { deployment, listOf, service } from '../unit/tools/chaos/scenarios/manifests.js'
 import { command, runUndisturbed } from './cli-cluster-harness.js'
 
 const options = { skip: skipUnlessLong, timeout: 300_000 }

@@ -9,7 +9,7 @@ import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { startCluster } from '../../lib/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { command, runNode, until } from './cli-cluster-harness.js'
 
 const options = { skip: skipUnlessLong }

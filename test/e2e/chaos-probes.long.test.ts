@@ -5,7 +5,7 @@ import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import t from 'tap'
 import type { ExperimentReport } from '../../lib/tools/chaos/experiment/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import {
   faultSteps,
   fewSucceed,
@@ -15,7 +15,7 @@ import {
   type Scenario,
   scenarios,
   webProbe
-} from '../tools/chaos/probe/scenarios.js'
+} from '../unit/tools/chaos/probe/scenarios.js'
 import { command, runNode, TestCluster, until } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
 import { startRegistry } from './containers/registry.js'

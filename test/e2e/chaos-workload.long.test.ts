@@ -3,7 +3,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import t from 'tap'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { command, runUndisturbed, TestCluster } from './cli-cluster-harness.js'
 
 const options = { skip: skipUnlessLong, timeout: 300_000 }

@@ -8,7 +8,7 @@ import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { command, runNode, TestCluster, until } from './cli-cluster-harness.js'
 
 const seconds = Number(process.env.KABUKI_CHAOS_SECONDS ?? 60)

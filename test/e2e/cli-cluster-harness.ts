@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
 import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
-import { skipUnlessSignals } from '../prerequisites.js'
+import { skipUnlessSignals } from '../support/prerequisites.js'
 import { portStart } from './host-ports.js'
 
 export const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))

@@ -10,7 +10,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { readKubeconfig } from '../../lib/hosts/threads/index.js'
 import { explore, type RunningCluster, startCluster } from '../../lib/index.js'
-import { skipUnlessLong } from '../long.js'
 import {
   commandOf,
   crds,
@@ -18,7 +17,8 @@ import {
   plantedOperators,
   skipReasonFor,
   stepsOf
-} from '../planted/operators.js'
+} from '../mutation/operators/operators.js'
+import { skipUnlessLong } from '../support/long.js'
 
 const long = { skip: skipUnlessLong, timeout: 600_000 }
 const withGo = { ...long, skip: skipUnlessLong || skipReasonFor('go') }

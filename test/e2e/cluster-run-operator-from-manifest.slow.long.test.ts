@@ -10,8 +10,8 @@ import t from 'tap'
 import { readKubeconfig } from '../../lib/hosts/threads/index.js'
 import { Client, type Program, startCluster } from '../../lib/testing/index.js'
 import { canIsolate } from '../../lib/testing/run/linux-namespaces.js'
-import { isAlive } from '../host.js'
-import { skipUnlessLong } from '../long.js'
+import { isAlive } from '../support/host.js'
+import { skipUnlessLong } from '../support/long.js'
 import { reservePorts } from './host-ports.js'
 
 const longTest = { skip: skipUnlessLong, timeout: 300_000 }

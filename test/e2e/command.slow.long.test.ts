@@ -8,9 +8,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import type { ActorLine, ClusterStatus } from '../../lib/kubernetes/health/index.js'
-import { isAlive, tempFolderEnv } from '../host.js'
-import { isLong, skipUnlessLong } from '../long.js'
-import { skipUnlessLinux } from '../prerequisites.js'
+import { isAlive, tempFolderEnv } from '../support/host.js'
+import { isLong, skipUnlessLong } from '../support/long.js'
+import { skipUnlessLinux } from '../support/prerequisites.js'
 import {
   command,
   hostPortOf,

@@ -6,7 +6,7 @@ import t from 'tap'
 import { type KubernetesObject, startCluster } from '../../lib/index.js'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
 import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { command, runNode, until } from './cli-cluster-harness.js'
 
 const timeoutMs = 300_000

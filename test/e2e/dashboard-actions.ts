@@ -2,7 +2,7 @@
 
 import type { Page } from 'playwright-core'
 import type { Test } from 'tap'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { type TestCluster, until } from './cli-cluster-harness.js'
 
 const onlyLong = { skip: skipUnlessLong }

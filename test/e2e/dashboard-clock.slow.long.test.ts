@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { playgroundSite, serveSite } from '../../bin/commands/playground/static-site.js'
-import { openChromium, unlessChromium } from '../tools/dashboard/browser.js'
+import { openChromium, unlessChromium } from '../unit/tools/dashboard/browser.js'
 import { TestCluster } from './cli-cluster-harness.js'
 
 const timeoutMs = 120_000

@@ -1,5 +1,5 @@
 // Tests pod logs and terminals in the dashboard of a running cluster, covering access control and rendering in a
-// browser. `dashboard.test.ts` provides the cluster.
+// browser. `dashboard.slow.long.test.ts` provides the cluster.
 
 import { once } from 'node:events'
 import { get, type IncomingMessage } from 'node:http'
@@ -7,8 +7,8 @@ import type { Duplex } from 'node:stream'
 import type { Locator, Page } from 'playwright-core'
 import type { Test } from 'tap'
 import { WebSocket } from 'ws'
-import { skipUnlessLong } from '../long.js'
-import { openChromium, unlessChromium } from '../tools/dashboard/browser.js'
+import { skipUnlessLong } from '../support/long.js'
+import { openChromium, unlessChromium } from '../unit/tools/dashboard/browser.js'
 import { type TestCluster, until } from './cli-cluster-harness.js'
 
 /** A busy machine can exceed Playwright's default of 30 seconds. */

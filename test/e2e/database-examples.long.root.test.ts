@@ -1,14 +1,14 @@
 // Runs the experiments in examples/databases against Debian's etcd, PostgreSQL and Redis.
 
-import { operatorManifests, operatorWorkload } from './redis-failover-operator.js'
 import { execSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import t from 'tap'
-import { skipUnlessLong } from '../long.js'
-import { fuseSkipReason } from '../root.js'
+import { skipUnlessLong } from '../support/long.js'
+import { fuseSkipReason } from '../support/root.js'
 import { command, runUndisturbed } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
+import { operatorManifests, operatorWorkload } from './redis-failover-operator.js'
 
 const folder = 'examples/databases'
 /** What each experiment must find. The safe ones find nothing. */

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 
 const skip = skipUnlessLong || (spawnSync('strace', ['true']).status !== 0 && 'this host cannot run strace')
 const writes = 300

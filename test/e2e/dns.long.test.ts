@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { kubectlEnv, portStart, run, until } from './cli-cluster-harness.js'
 
 if (skipUnlessLong) {

@@ -2,7 +2,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import * as path from 'node:path'
-import { findProgram } from '../store/storage/find-etcd-binaries.js'
+import { findProgram } from '../unit/store/storage/find-etcd-binaries.js'
 import { type Output, run, type TestCluster } from './cli-cluster-harness.js'
 
 let program = 'etcdctl'

@@ -6,7 +6,7 @@ import { cpSync } from 'node:fs'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
-import { isLong, skipUnlessLong } from '../long.js'
+import { isLong, skipUnlessLong } from '../support/long.js'
 import { command } from './cli-cluster-harness.js'
 
 const distDir = fileURLToPath(new URL('../../', import.meta.url))

@@ -3,8 +3,8 @@
 import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { type RunningCluster, startCluster } from '../../lib/testing/index.js'
-import { noKubectl } from '../kubernetes/apiserver/fixture-cluster.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
+import { noKubectl } from '../unit/kubernetes/apiserver/fixture-cluster.js'
 import { run } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong || noKubectl

@@ -8,7 +8,7 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { command } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong

@@ -7,8 +7,8 @@ import { explore } from '../../lib/index.js'
 import { findExecutable } from '../../lib/runtime/platform/index.js'
 import { isGoBinary } from '../../lib/testing/explore/runner/coverage/go-sources.js'
 import { startCluster, terminate } from '../../lib/testing/index.js'
-import { skipUnlessSignals } from '../prerequisites.js'
-import { goModule } from '../testing/explore/go-coverage-fixture.js'
+import { skipUnlessSignals } from '../support/prerequisites.js'
+import { goModule } from '../unit/testing/explore/go-coverage-fixture.js'
 import { until } from './cli-cluster-harness.js'
 
 const skip = skipUnlessSignals || (!findExecutable('go', process.env.PATH ?? '', '.') && 'there is no Go')

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { explore } from '../../lib/index.js'
-import { skipUnlessLong } from '../long.js'
-import { commandOf, crds, type PlantedOperator, plantedOperators } from '../planted/operators.js'
+import { commandOf, crds, type PlantedOperator, plantedOperators } from '../mutation/operators/operators.js'
+import { skipUnlessLong } from '../support/long.js'
 
 const command = commandOf(plantedOperators.find(({ name }) => name === 'stale-label') as PlantedOperator)
 const sample = {

@@ -5,8 +5,8 @@ import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
 import { explore, startCluster } from '../../lib/index.js'
-import { skipUnlessLong } from '../long.js'
-import { commandOf, crds, plantedOperators, stepsOf } from '../planted/operators.js'
+import { commandOf, crds, plantedOperators, stepsOf } from '../mutation/operators/operators.js'
+import { skipUnlessLong } from '../support/long.js'
 
 const canMount = [[], ['--map-root-user']].some(
   flags => spawnSync('unshare', [...flags, '--mount', 'true']).status === 0

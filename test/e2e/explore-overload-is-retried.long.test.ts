@@ -3,7 +3,7 @@
 import t from 'tap'
 import { explore, type RunningCluster } from '../../lib/index.js'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 
 const longTest = { skip: skipUnlessLong, timeout: 600_000 }
 const example = {

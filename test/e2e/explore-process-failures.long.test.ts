@@ -8,7 +8,7 @@ import t from 'tap'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
 import { sustainedLoadOptions } from '../../lib/runtime/threads/index.js'
 import { ClusterPool } from '../../lib/testing/explore/runner/cluster-pool.js'
-import { skipUnlessLinux } from '../prerequisites.js'
+import { skipUnlessLinux } from '../support/prerequisites.js'
 import { command as kabuki, until } from './cli-cluster-harness.js'
 
 const linuxTest = { timeout: 600_000, skip: skipUnlessLinux }

@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { type ExploreOptions, type ExploreReport, explore } from '../../lib/testing/explore/runner/index.js'
 import { readYamlFile } from '../../lib/tools/manifests/node/index.js'
-import { skipUnlessLong } from '../long.js'
-import { commandOf, crds, type PlantedOperator } from '../planted/operators.js'
+import { commandOf, crds, type PlantedOperator } from '../mutation/operators/operators.js'
+import { skipUnlessLong } from '../support/long.js'
 
 const longTest = { skip: skipUnlessLong, timeout: 600_000 }
 t.setTimeout(0)

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
 import { explore } from '../../lib/testing/explore/runner/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 
 const longTest = { skip: skipUnlessLong, timeout: 600_000 }
 

@@ -2,7 +2,7 @@
 // against a user's workload.
 
 import t from 'tap'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { command, runNode, TestCluster, until } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong

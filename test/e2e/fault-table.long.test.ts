@@ -1,4 +1,4 @@
-// Runs the table of fault test cases on the threaded runtime. test/faults/fault-table-simulated.slow.long.test.ts runs the same
+// Runs the table of fault test cases on the threaded runtime. test/unit/faults/fault-table-simulated.slow.long.test.ts runs the same
 // table in the simulator.
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -6,9 +6,9 @@ import t from 'tap'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
 import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
 import type { RunningCluster } from '../../lib/testing/index.js'
-import { type ApiResult, type ClusterUnderTest, clusterConfig } from '../faults/table/cluster-under-test.js'
-import { rows, runTable } from '../faults/table/table.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
+import { type ApiResult, type ClusterUnderTest, clusterConfig } from '../unit/faults/table/cluster-under-test.js'
+import { rows, runTable } from '../unit/faults/table/table.js'
 import { command, portStart, runNode } from './cli-cluster-harness.js'
 
 const { startCluster } = (await import(

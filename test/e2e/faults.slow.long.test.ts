@@ -10,7 +10,7 @@ import type { ChaosParams } from '../../lib/index.js'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
 import type { ClusterStatusReport } from '../../lib/kubernetes/health/index.js'
 import type { RunningCluster, StartOptions } from '../../lib/testing/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { command, portStart, runNode, statusOf, storeLeaderOf, until } from './cli-cluster-harness.js'
 
 const { startCluster } = (await import(

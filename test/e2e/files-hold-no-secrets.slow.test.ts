@@ -6,8 +6,8 @@ import { join, resolve } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import t from 'tap'
 import { Client } from '../../lib/index.js'
-import { assertMode, listRecursively } from '../host.js'
-import { reservePorts } from '../reservations.js'
+import { assertMode, listRecursively } from '../support/host.js'
+import { reservePorts } from '../support/reservations.js'
 import { command, type Output, until } from './cli-cluster-harness.js'
 
 /** Every planted value has this word. The rest of a value says where it was planted. */
@@ -219,7 +219,7 @@ t.test('no file that a command writes has the value of a Secret', { timeout: 600
   )
 
   // These commands see no Secret of a user.
-  const history = resolve('test/tools/checkers/histories/api-duplicate-uid.jsonl')
+  const history = resolve('test/unit/tools/checkers/histories/api-duplicate-uid.jsonl')
   cpSync(history, inProject('in/history.jsonl'))
   await kabuki('check in/history.jsonl --html out/check.html --trace out/check.trace')
   cpSync('examples/actors/lock.ts', inProject('in/lock.ts'))

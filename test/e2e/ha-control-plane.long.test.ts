@@ -13,7 +13,7 @@ import { ControlPlane, type ControlPlaneMember, Lab, rerunInOwnNetwork } from '.
 import { ChaosRound } from '../../lib/tools/chaos/runner/checked-fault-round.js'
 import { readAdminCredentials } from '../../lib/tools/chaos/runner/credentials.js'
 import { checkApi } from '../../lib/tools/checkers/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import {
   auditLog,
   auditPolicy,

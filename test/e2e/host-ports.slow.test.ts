@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import t from 'tap'
-import { claimPortBlock, clusterPool } from '../reservations.js'
+import { claimPortBlock, clusterPool } from '../support/reservations.js'
 import { portStart, reservePorts } from './host-ports.js'
 
 t.test('another process gets other ports', async t => {

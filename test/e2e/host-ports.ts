@@ -1,6 +1,6 @@
 // Gives this process a block of ports on 127.0.0.1 that no other test process uses, not even one of another checkout.
 
-import { claimPortBlock, clusterPool } from '../reservations.js'
+import { claimPortBlock, clusterPool } from '../support/reservations.js'
 
 const clusterPortCount = 100
 const reservablePortCount = clusterPool.blockSize - clusterPortCount

@@ -6,12 +6,12 @@ import * as fs from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { runInUserNamespace } from '../../lib/io/namespace/node/index.js'
-import { createTestStore, imageOf, layoutOf, tarOf } from '../containers/image-store/samples.js'
-import { skipUnlessLinux } from '../prerequisites.js'
+import { skipUnlessLinux } from '../support/prerequisites.js'
+import { createTestStore, imageOf, layoutOf, tarOf } from '../unit/containers/image-store/samples.js'
 import { command } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLinux || (spawnSync('unshare', ['-Ur', 'true']).status !== 0 && 'NO USER NAMESPACES HERE')
-const fixture = fileURLToPath(new URL('../containers/image-store/fixture-pull.js', import.meta.url))
+const fixture = fileURLToPath(new URL('../unit/containers/image-store/fixture-pull.js', import.meta.url))
 
 t.test(
   'an image archive is loaded, listed, unpacked again for a different user ID mapping, and removed',

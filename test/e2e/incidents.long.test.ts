@@ -3,8 +3,8 @@
 import { writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import t from 'tap'
-import { skipUnlessLong } from '../long.js'
-import { incidents } from '../tools/chaos/incidents.js'
+import { skipUnlessLong } from '../support/long.js'
+import { incidents } from '../unit/tools/chaos/incidents.js'
 import { command, runNode } from './cli-cluster-harness.js'
 
 const timeout = 300_000

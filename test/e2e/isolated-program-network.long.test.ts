@@ -15,7 +15,7 @@ import {
   type StartOptions,
   startCluster
 } from '../../lib/testing/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { until } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
 import { startRegistry } from './containers/registry.js'

@@ -7,7 +7,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
 import { Lab } from '../../build/emulated-machines/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { until } from './cli-cluster-harness.js'
 
 const skipReason = skipUnlessLong || (Lab.unavailableReason(['curl']) ?? Lab.nodeUnavailableReason())

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { portStart, TestCluster, until } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong

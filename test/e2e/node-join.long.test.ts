@@ -1,5 +1,5 @@
 // Tests kabuki's side of joining and removing a real node. The test acts as the kubelet, in its own network namespace.
-// `real-nodes.test.ts` uses upstream's kubelet instead.
+// `real-nodes.long.test.ts` uses upstream's kubelet instead.
 
 import { execFile, execFileSync } from 'node:child_process'
 import * as https from 'node:https'
@@ -7,7 +7,7 @@ import * as path from 'node:path'
 import t from 'tap'
 import { Lab, rerunInOwnNetwork } from '../../build/emulated-machines/index.js'
 import { Client, startCluster } from '../../lib/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { command, until } from './cli-cluster-harness.js'
 
 const skipReason = skipUnlessLong || Lab.unavailableReason(['openssl'])

@@ -5,7 +5,7 @@ import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { Client } from '../../lib/testing/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { TestCluster, until } from './cli-cluster-harness.js'
 
 const timeout = 600_000

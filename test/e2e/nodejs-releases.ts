@@ -7,7 +7,7 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import * as path from 'node:path'
 import { dist } from '../../build/paths.js'
-import { packResultOf } from '../host.js'
+import { packResultOf } from '../support/host.js'
 import { run } from './cli-cluster-harness.js'
 
 const npmPackage = `node-${process.platform === 'darwin' && process.arch === 'arm64' ? 'bin-' : ''}${process.platform}-${process.arch}`

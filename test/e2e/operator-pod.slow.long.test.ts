@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import t from 'tap'
 import { canIsolate, type Program, startCluster } from '../../lib/testing/index.js'
-import { skipUnlessLong as skip } from '../long.js'
+import { skipUnlessLong as skip } from '../support/long.js'
 import {
   binding,
   deployment,
@@ -14,7 +14,7 @@ import {
   kubebuilderConfig,
   object,
   role
-} from '../testing/operator-project-fixture.js'
+} from '../unit/testing/operator-project-fixture.js'
 import { command } from './cli-cluster-harness.js'
 
 t.setTimeout(600_000)

@@ -7,7 +7,7 @@ import { explore } from '../../lib/testing/explore/runner/index.js'
 import { startCluster } from '../../lib/testing/index.js'
 import { canMount } from '../../lib/testing/run/linux-namespaces.js'
 import { certifyHosts } from '../../lib/testing/run/webhook-services.js'
-import { binding, crd, deployment, object, role, site } from '../testing/operator-project-fixture.js'
+import { binding, crd, deployment, object, role, site } from '../unit/testing/operator-project-fixture.js'
 
 t.setTimeout(300_000)
 

@@ -8,8 +8,8 @@ import { delimiter, dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
 import { checkout } from '../../build/paths.js'
-import { skipUnlessLong } from '../long.js'
-import { packInto } from '../packed-tarball.js'
+import { skipUnlessLong } from '../support/long.js'
+import { packInto } from '../support/packed-tarball.js'
 import { installNodeJsRelease } from './nodejs-releases.js'
 
 const read = (page: string): string => readFileSync(join(checkout, page), 'utf8')

@@ -5,8 +5,8 @@ import * as fs from 'node:fs'
 import * as net from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
-import { canBindLowPorts } from '../host.js'
-import { skipUnlessLong } from '../long.js'
+import { canBindLowPorts } from '../support/host.js'
+import { skipUnlessLong } from '../support/long.js'
 import { hostPortOf, TestCluster, until } from './cli-cluster-harness.js'
 
 if (skipUnlessLong) {

@@ -8,7 +8,6 @@
 
 import t from 'tap'
 import { explore } from '../../lib/index.js'
-import { skipUnlessLong } from '../long.js'
 import {
   commandOf,
   crds,
@@ -17,7 +16,8 @@ import {
   plantedOperators,
   skipReasonFor,
   stepsOf
-} from '../planted/operators.js'
+} from '../mutation/operators/operators.js'
+import { skipUnlessLong } from '../support/long.js'
 
 /** These operators retry within one second, and client-go relists within four seconds. */
 const patienceMs = 8_000

@@ -3,8 +3,8 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import t from 'tap'
 import { Client, type KubernetesObject, type RunningCluster, startCluster } from '../../lib/testing/index.js'
-import { Signer, signerCondition } from '../kubernetes/kinds/fixture-signer.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
+import { Signer, signerCondition } from '../unit/kubernetes/kinds/fixture-signer.js'
 import { until } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong

@@ -2,7 +2,7 @@
 // machine, so lookups keep working.
 
 import t from 'tap'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { TestCluster, until } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong

@@ -3,7 +3,7 @@
 import { chmodSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import t from 'tap'
-import { deployment, object, role } from '../testing/operator-project-fixture.js'
+import { deployment, object, role } from '../unit/testing/operator-project-fixture.js'
 
 t.setTimeout(120_000)
 

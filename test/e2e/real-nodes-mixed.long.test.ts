@@ -3,7 +3,7 @@
 
 import t, { type Test } from 'tap'
 import { Lab, nodeImage } from '../../build/emulated-machines/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { LabCluster, onStandIn, pod, service } from './real-nodes/multi-machine-cluster.js'
 import { testLogs } from './real-nodes/pod-access.js'
 

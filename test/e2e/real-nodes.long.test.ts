@@ -6,7 +6,7 @@
 
 import t, { type Test } from 'tap'
 import { Lab, rerunInOwnNetwork } from '../../build/emulated-machines/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { testApiserverCallsToPod } from './real-nodes/apiserver-to-pod.js'
 import { testBadCredentials } from './real-nodes/bad-credentials.js'
 import { isReady, LabCluster, pod, port } from './real-nodes/multi-machine-cluster.js'

@@ -1,11 +1,11 @@
 // Tests the traffic of real pods in a whole cluster, to check that faults and network policies reach the kernel.
-// `pod-network.test.ts` tests the kernel rules themselves.
+// `pod-network.slow.test.ts` tests the kernel rules themselves.
 
 import * as fs from 'node:fs'
 import * as net from 'node:net'
 import { tmpdir } from 'node:os'
 import t from 'tap'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { command, hostPortOf, runNode, TestCluster, until } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
 import { startRegistry } from './containers/registry.js'

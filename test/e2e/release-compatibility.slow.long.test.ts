@@ -21,7 +21,7 @@ import * as kabuki from '../../lib/index.js'
 import { kubernetesVersions, latestVersion } from '../../lib/kubernetes/feature-gates/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
 import * as actors from '../../lib/tools/user-actors/entry-point/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { command, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
 
 const releasesDir = fileURLToPath(new URL('../../../test/e2e/released/', import.meta.url))

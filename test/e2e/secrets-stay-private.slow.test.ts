@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
 import { seededRandom } from '../../lib/runtime/std/index.js'
-import { reservePorts } from '../reservations.js'
+import { reservePorts } from '../support/reservations.js'
 import { command, runNode } from './cli-cluster-harness.js'
 
 const random = seededRandom(Number(process.env.SEED ?? 1))

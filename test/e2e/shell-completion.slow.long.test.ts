@@ -4,8 +4,8 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
-import { skipUnlessLong } from '../long.js'
-import { skipUnlessUnixShell } from '../prerequisites.js'
+import { skipUnlessLong } from '../support/long.js'
+import { skipUnlessUnixShell } from '../support/prerequisites.js'
 import { command, runNode } from './cli-cluster-harness.js'
 
 const cases = {

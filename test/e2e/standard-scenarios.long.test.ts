@@ -4,8 +4,8 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
-import { skipUnlessLong } from '../long.js'
-import { deployment, listOf } from '../tools/chaos/scenarios/manifests.js'
+import { skipUnlessLong } from '../support/long.js'
+import { deployment, listOf } from '../unit/tools/chaos/scenarios/manifests.js'
 import { command } from './cli-cluster-harness.js'
 
 const options = { skip: skipUnlessLong }

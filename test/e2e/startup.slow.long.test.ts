@@ -7,9 +7,9 @@ import * as path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
-import { assertMode, tempFolderEnv } from '../host.js'
-import { isLong, skipUnlessLong } from '../long.js'
-import { skipUnlessSignals, skipUnlessUnixShell } from '../prerequisites.js'
+import { assertMode, tempFolderEnv } from '../support/host.js'
+import { isLong, skipUnlessLong } from '../support/long.js'
+import { skipUnlessSignals, skipUnlessUnixShell } from '../support/prerequisites.js'
 import { command, kubectlEnv, type Output, portStart, run, runNode, until } from './cli-cluster-harness.js'
 
 const smallClusterArgs = ['--nodes', '0', '--stores', '1']

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import t from 'tap'
 import { findCondition } from '../../lib/kubernetes/object/index.js'
 import { type RunningCluster, startCluster } from '../../lib/testing/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { until } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong

@@ -5,7 +5,7 @@ import { spawn, spawnSync } from 'node:child_process'
 import * as path from 'node:path'
 import t, { type Test } from 'tap'
 import { startCluster } from '../../lib/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { portStart, until } from './cli-cluster-harness.js'
 
 const missing = ['kube-scheduler', 'kube-controller-manager'].find(

@@ -7,7 +7,7 @@ import { Client } from '../../lib/index.js'
 import { ClusterHistory } from '../../lib/observability/history/cluster/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
 import { machineListAt } from '../../lib/tools/dashboard/views/index.js'
-import { skipUnlessLong } from '../long.js'
+import { skipUnlessLong } from '../support/long.js'
 import { TestCluster, until } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong

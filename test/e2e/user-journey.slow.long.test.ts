@@ -4,8 +4,8 @@
 import { get } from 'node:http'
 import { join } from 'node:path'
 import t from 'tap'
-import { canBindLowPorts } from '../host.js'
-import { isLong } from '../long.js'
+import { canBindLowPorts } from '../support/host.js'
+import { isLong } from '../support/long.js'
 import { hostPortOf, storeLeaderOf, TestCluster, until } from './cli-cluster-harness.js'
 import { assertGearResourceIntact, createGearResource } from './gear-custom-resource.js'
 

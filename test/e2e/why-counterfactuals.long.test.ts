@@ -1,10 +1,10 @@
 // Clusters on threads confirm the causes that `kabuki why` names, while the test waits and while it advances the clock.
 
 import t from 'tap'
-import { skipUnlessLong } from '../long.js'
-import { assertVerdicts, judgePlan } from '../observability/history/counterfactuals/judge.js'
-import { planFaults } from '../observability/history/counterfactuals/plan.js'
-import { threadedRunOf } from '../observability/history/counterfactuals/threaded-run.js'
+import { skipUnlessLong } from '../support/long.js'
+import { assertVerdicts, judgePlan } from '../unit/observability/history/counterfactuals/judge.js'
+import { planFaults } from '../unit/observability/history/counterfactuals/plan.js'
+import { threadedRunOf } from '../unit/observability/history/counterfactuals/threaded-run.js'
 import { createPool } from './pool.js'
 
 const timeout = 3_000_000

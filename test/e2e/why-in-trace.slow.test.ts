@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
-import { reservePorts } from '../reservations.js'
+import { reservePorts } from '../support/reservations.js'
 import { command, runNode } from './cli-cluster-harness.js'
 
 const spec = { nodeName: 'worker-1', containers: [{ name: 'web', image: 'nginx' }] }

@@ -1,6 +1,6 @@
 // Runs one seed of the Raft fuzzer. The message of a failed assertion is reported as the violated guarantee.
 
-import { checkConvergence, fuzzRaft, type RaftFuzzOptions } from '../store/raft/fuzzer.js'
+import { checkConvergence, fuzzRaft, type RaftFuzzOptions } from '../unit/store/raft/fuzzer.js'
 import type { RunnerResult } from './workloads.js'
 
 export function runSeed(seed: number, plan?: RaftFuzzOptions): RunnerResult {

@@ -5,7 +5,7 @@
 // every workload.
 
 import type { ClusterRunConfig, StoreMix, StoreRunConfig } from '../../lib/tools/sim-command/workloads/index.js'
-import type { RaftFuzzOptions } from '../store/raft/fuzzer.js'
+import type { RaftFuzzOptions } from '../unit/store/raft/fuzzer.js'
 import type { RequestReplyPlan } from './request-reply-seed.js'
 
 /** The part of a runner's result that the mutation tests read. */

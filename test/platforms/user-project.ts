@@ -6,7 +6,7 @@ import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
-import { packInto } from '../packed-tarball.js'
+import { packInto } from '../support/packed-tarball.js'
 
 export interface EmulatedSystem {
   /**

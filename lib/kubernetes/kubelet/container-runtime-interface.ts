@@ -1,6 +1,6 @@
 // Defines the interface between a kubelet and a container runtime, modelled on the Container Runtime Interface. The
 // runtimes are in lib/containers. The kubelet relies only on the capabilities that a runtime declares, never on its
-// name. The tests in test/containers/contract check every runtime against this interface.
+// name. The tests in test/unit/containers/contract check every runtime against this interface.
 //
 // A container outlives its kubelet. It keeps its `ContainerConfig` and can be queried at any time. The runtime notifies
 // the kubelet of each exit, and a kubelet that was down learns of exits after `recover`.

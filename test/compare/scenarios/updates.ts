@@ -1,6 +1,6 @@
 // Runs the update test cases of the API server’s tests against both servers.
 
-import { runUpdateCase, updateCases } from '../../kubernetes/apiserver/verbs/update-cases.js'
+import { runUpdateCase, updateCases } from '../../unit/kubernetes/apiserver/verbs/update-cases.js'
 import type { Request } from '../api-server-client.js'
 import type { Scenario } from '../scenario-context.js'
 

@@ -1,4 +1,4 @@
-// This program uses the kinds of timers that operators use. clock-following-programs-skip-ahead.test.ts has an equivalent in JavaScript.
+// This program uses the kinds of timers that operators use. clock-following-programs-skip-ahead.long.test.ts has an equivalent in JavaScript.
 package main
 
 import (

@@ -7,7 +7,7 @@ import * as path from 'node:path'
 import { ensureCacheFolder, unpackDebianPackage } from '../../../build/debian-packages.js'
 import { prepareRegistry } from '../../../build/images/local-test-registry.js'
 import { withSystemPath } from '../../../lib/io/namespace/node/index.js'
-import { skipUnlessLinux } from '../../prerequisites.js'
+import { skipUnlessLinux } from '../../support/prerequisites.js'
 
 const debianPackages = { runc: 'runc', ip: 'iproute2', bridge: 'iproute2', nft: 'nftables' }
 

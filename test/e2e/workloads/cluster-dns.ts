@@ -1,6 +1,6 @@
 import { Resolver } from 'node:dns/promises'
-import { canBindLowPorts } from '../../host.js'
-import { skipUnlessLoopbackRange } from '../../prerequisites.js'
+import { canBindLowPorts } from '../../support/host.js'
+import { skipUnlessLoopbackRange } from '../../support/prerequisites.js'
 import { until } from '../cli-cluster-harness.js'
 import type { WorkloadScenario } from './scenario.js'
 

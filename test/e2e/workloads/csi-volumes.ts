@@ -4,7 +4,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
-import { skipUnlessUnixSockets } from '../../prerequisites.js'
+import { skipUnlessUnixSockets } from '../../support/prerequisites.js'
 import { until } from '../cli-cluster-harness.js'
 import { FakeCsiDriver } from './fake-csi-driver.js'
 import type { ScenarioContext, WorkloadScenario } from './scenario.js'

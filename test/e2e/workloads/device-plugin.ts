@@ -10,7 +10,7 @@ import {
   registerPath
 } from '../../../lib/kubernetes/kubelet/plugins/device-plugins/messages.js'
 import { podResourcesCodec, podResourcesMethods } from '../../../lib/kubernetes/kubelet/plugins/pod-resources-api.js'
-import { skipUnlessUnixSockets } from '../../prerequisites.js'
+import { skipUnlessUnixSockets } from '../../support/prerequisites.js'
 import { until } from '../cli-cluster-harness.js'
 import { kubeletRoots } from './csi-volumes.js'
 import { GrpcPluginServer } from './grpc-plugin-server.js'

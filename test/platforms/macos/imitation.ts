@@ -1,7 +1,7 @@
 // An imitation of macOS on Linux. The script `as-macos` says what it covers.
 
 import { resolve } from 'node:path'
-import { skipUnlessLong } from '../../long.js'
+import { skipUnlessLong } from '../../support/long.js'
 import { type EmulatedSystem, missingPrerequisite } from '../user-project.js'
 
 export const macos: EmulatedSystem = { launcher: [resolve('test/platforms/macos/as-macos')] }

@@ -7,7 +7,7 @@ import * as path from 'node:path'
 import t from 'tap'
 import { ensureCacheFolder } from '../../../build/debian-packages.js'
 import { run } from '../../e2e/cli-cluster-harness.js'
-import { skipUnlessLong } from '../../long.js'
+import { skipUnlessLong } from '../../support/long.js'
 import { ensureWorkspace, missingPrerequisite } from '../user-project.js'
 
 const guestScript = 'test/platforms/systemd/linux-guest'

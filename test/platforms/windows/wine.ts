@@ -1,7 +1,7 @@
 // Windows Node under Wine. The script `as-windows` says what it needs.
 
 import { resolve } from 'node:path'
-import { skipUnlessLong } from '../../long.js'
+import { skipUnlessLong } from '../../support/long.js'
 import { type EmulatedSystem, missingPrerequisite } from '../user-project.js'
 
 export const windows: EmulatedSystem = {

@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path'
 import t from 'tap'
-import { skipUnlessLong } from '../../long.js'
+import { skipUnlessLong } from '../../support/long.js'
 import { type EmulatedSystem, installCommand, missingPrerequisite, runInProject } from '../user-project.js'
 
 const options = { skip: skipUnlessLong || missingPrerequisite(['ip', 'curl']), timeout: 0 }

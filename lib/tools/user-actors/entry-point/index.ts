@@ -1,5 +1,5 @@
 // The entry point of `kabuki/actors`, for writing actors that run on threads or in the simulator. Every name here must
-// stay compatible; test/tools/user-actors/entry-point.test.ts lists them.
+// stay compatible; test/unit/tools/user-actors/entry-point.test.ts lists them.
 
 import { Rejection as Declined } from '../../../runtime/actor/index.js'
 import type { Actor, Address, Answer, Body, Flow, Outcome, Refusal, System } from './public-actor-api.js'

@@ -1,0 +1,26 @@
+// `npm run test:long [-- PART…]` runs the long tests on the working tree. `--parts` prints the parts' names as JSON.
+
+import { readFileSync, rmSync } from 'node:fs'
+import { parseArgs } from 'node:util'
+import { longJobs, selectJobs } from './jobs.js'
+import { parts } from './parts.js'
+import { runRecorded } from './recorded-run.js'
+import { formatSeconds, formatTable, resultOf, unallowedSkips } from './results.js'
+
+const { values, positionals } = parseArgs({ options: { parts: { type: 'boolean' } }, allowPositionals: true })
+if (values.parts) {
+  console.log(JSON.stringify(parts.map(({ name }) => name)))
+  process.exit()
+}
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(130))
+
+const folder = 'dist/cache/long-tests'
+rmSync(folder, { recursive: true, force: true })
+const jobs = selectJobs(longJobs, positionals)
+const attempts = await runRecorded(jobs, { folder, print: console.log })
+for (const [name, [{ result, log }]] of Object.entries(attempts))
+  if (result === 'failed') console.log(`\n# ${name}\n${readFileSync(log, 'utf8')}`)
+console.log(`\n${formatTable(jobs, attempts)}\n\nThe run took ${formatSeconds(Math.round(process.uptime()))}.`)
+const isIncomplete = unallowedSkips(attempts, process.env.KABUKI_MAY_SKIP).length > 0
+if (isIncomplete) console.log('Install the missing prerequisites, or allow the skips with KABUKI_MAY_SKIP=REGEXP.')
+process.exitCode = isIncomplete || resultOf(jobs, attempts) === 'failed' ? 1 : 0

@@ -1,0 +1,59 @@
+// The parts of `npm run test:long`. Their files start in this order, so the longest come first. Those that run alone
+// start last.
+//
+// A file runs in the first part that matches its path, without `unit/`. The last part matches everything, so no file
+// can be left out.
+
+interface Part {
+  readonly name: string
+  readonly files: RegExp
+  /** Its files use no real time and set no timeouts, so they run at a low priority beside the others. */
+  readonly isBackground?: true
+  /** Its files judge calls by short timeouts, so only background parts run beside them. */
+  readonly runsAlone?: true
+}
+
+export const parts: readonly Part[] = [
+  { name: 'seeds', files: /^(tools\/sim-command|runtime\/sim|store\/raft)\//, isBackground: true },
+  { name: 'mutation', files: /^mutation\//, isBackground: true },
+  {
+    name: 'simulations',
+    files:
+      /^(tools\/(chaos\/|study\/|checkers\/|dashboard\/playground\/election|user-actors\/benchmark)|observability\/history\/|hosts\/simulator\/|faults\/(?!stacking)|kubernetes\/controllers)/,
+    isBackground: true
+  },
+  { name: 'install', files: /^(e2e\/package-install|containers\/image-store)/, isBackground: true },
+  { name: 'fault-effects', files: /^e2e\/fault-effects/, runsAlone: true },
+  { name: 'advance', files: /^e2e\/advance-equals-waiting/, runsAlone: true },
+  { name: 'scenarios', files: /^e2e\/standard-scenarios/ },
+  { name: 'databases', files: /^e2e\/database-examples/ },
+  { name: 'planted', files: /^e2e\/planted/ },
+  { name: 'explore-command', files: /^e2e\/explore-command/ },
+  { name: 'explore', files: /^(e2e|docs)\/explore/ },
+  { name: 'fault-table', files: /^e2e\/fault-table/ },
+  { name: 'chaos', files: /^e2e\/(chaos|fault-impact)/ },
+  { name: 'chaos-guide', files: /^docs\/chaos/, runsAlone: true },
+  {
+    name: 'faults',
+    files: /^(faults\/|e2e\/(faults|api-faults|fault-probes|dns|pod-traffic|partition|link-fault-scope))/
+  },
+  {
+    name: 'containers',
+    files: /^(containers\/|e2e\/(containers|real-pod|allowed-ports|linux-namespaces|user-images|cluster-run))/
+  },
+  { name: 'machines', files: /^e2e\/(advertised|node-join|lab|upstream-components|ha-control-plane)/ },
+  { name: 'real-nodes', files: /^e2e\/real-nodes/ },
+  { name: 'store', files: /^(store\/|e2e\/(etcd|external-etcd|store|watch-failover))/ },
+  { name: 'full-store', files: /^e2e\/full-store/ },
+  { name: 'dashboard', files: /^(tools\/dashboard\/|e2e\/dashboard|docs\/lessons)/ },
+  { name: 'clients', files: /^e2e\/(examples|envtest)/ },
+  { name: 'clock', files: /^e2e\/clock/ },
+  { name: 'actors', files: /^(tools\/user-actors\/|docs\/actors)/ },
+  { name: 'package', files: /^(docs\/|e2e\/package)/ },
+  { name: 'windows', files: /^platforms\/windows/ },
+  { name: 'macos', files: /^platforms\/macos/ },
+  { name: 'systemd', files: /^platforms\/systemd/, isBackground: true },
+  { name: 'other', files: /^/ }
+]
+
+export const partOf = (file: string): Part => parts.find(({ files }) => files.test(file.replace(/^unit\//, ''))) as Part

@@ -1,0 +1,59 @@
+// Prints a line for each test file as it ends, and then a summary. The failures come last, because a truncated log
+// keeps its end.
+//
+// Missing prerequisites are listed. In CI they also fail the run, except those that match the regular expression in
+// KABUKI_MAY_SKIP.
+
+import { isAbsolute } from 'node:path'
+import type { Counts, Failure, TapOutput } from './tap-output.js'
+
+const { CI, KABUKI_LONG, KABUKI_MAY_SKIP } = process.env
+const linesPerFailureMax = KABUKI_LONG ? 400 : 40
+
+const maySkip = (reason: string): boolean =>
+  !CI || (Boolean(KABUKI_MAY_SKIP) && new RegExp(KABUKI_MAY_SKIP).test(reason))
+const formatFailure = ({ title, details }: Failure): string =>
+  [title, ...details].slice(0, linesPerFailureMax).join('\n')
+
+/** Returns the path that selects a file again. */
+export const sourcePathOf = (file: string): string => (isAbsolute(file) ? file : `test/${file.replace(/\.js$/, '.ts')}`)
+
+export class Report {
+  readonly #counts: Counts = { pass: 0, fail: 0, skip: 0 }
+  readonly #failures: Failure[] = []
+  readonly #missingPrerequisites = new Set<string>()
+
+  printFile(file: string, isOk: boolean, timeMs: number): void {
+    console.log(`${isOk ? 'ok  ' : 'FAIL'} ${(timeMs / 1000).toFixed(1).padStart(5)} s  ${sourcePathOf(file)}`)
+  }
+
+  addOutput({ counts, missingPrerequisites }: TapOutput): void {
+    for (const name of ['pass', 'fail', 'skip'] as const) this.#counts[name] += counts?.[name] ?? 0
+    for (const reason of missingPrerequisites) this.#missingPrerequisites.add(reason)
+  }
+
+  addFailure(failure: Failure): void {
+    this.#failures.push(failure)
+  }
+
+  addSkippedFile(reason: string): void {
+    this.#counts.skip++
+    this.#missingPrerequisites.add(reason)
+  }
+
+  /** Prints the summary, and returns whether the run has passed. `.ci/run` and test/support/release/results.ts read it. */
+  finish(): boolean {
+    const missing = [...this.#missingPrerequisites]
+    const allowed = missing.filter(maySkip).map(reason => `- ${reason}`)
+    const required = missing.filter(reason => !maySkip(reason)).map(reason => `A prerequisite is missing: ${reason}`)
+    const failures = [...this.#failures.map(formatFailure), ...required]
+    if (allowed.length > 0) console.log(`\nSkipped for missing prerequisites:\n${allowed.join('\n')}`)
+    if (failures.length > 0) console.log(`\nWhat failed:\n\n${failures.join('\n\n')}`)
+    const { pass, fail, skip } = this.#counts
+    const failed = Math.max(fail, failures.length)
+    console.log(
+      `\nAssertions: ${pass} passed, ${failed} failed, ${skip} skipped, in ${Math.round(process.uptime())} s.`
+    )
+    return failed === 0
+  }
+}

@@ -1,0 +1,97 @@
+// Runs each suite in a process, several at a time, and passes the results to the report. A failure never stops the run.
+
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { availableParallelism } from 'node:os'
+import { resolve } from 'node:path'
+import { createInterface } from 'node:readline'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { launchOptions, sustainedLoadOptions } from '../../../lib/runtime/threads/process-launch-tuning.js'
+import { type Report, sourcePathOf } from './report.js'
+import type { Suite } from './suites.js'
+import { TapOutput } from './tap-output.js'
+import { testRoot } from './test-files.js'
+
+const processesMax = 12
+/** More processes run than the machine has cores, because tests that start clusters wait for a third of the time. */
+const concurrency = Math.min(processesMax, availableParallelism() + 3)
+const timeoutS = Number(process.env.TAP_TIMEOUT ?? 1200)
+/** tap ends a test that times out, unless the test never yields or leaves a handle open. */
+const killDelayS = 30
+/** A process that a test leaves behind can keep the output open. */
+const outputDelayMs = 10_000
+
+const laterOptimization = process.version.startsWith('v20.')
+  ? '--interrupt-budget=1000000'
+  : '--invocation-count-for-turbofan=20000'
+/**
+ * Most tests of a suite end before optimized code pays for its compilation. These options save a quarter of their CPU
+ * time.
+ */
+const singleThreadedOptions = [...launchOptions(), ...sustainedLoadOptions, laterOptimization]
+const suiteScript = fileURLToPath(new URL('suite.js', import.meta.url))
+const checkout = fileURLToPath(new URL('../../', testRoot))
+
+const running = new Set<ChildProcess>()
+process.once('exit', () => {
+  for (const child of running) child.kill()
+})
+
+export async function runSuites(suites: readonly Suite[], report: Report): Promise<void> {
+  const waiting = suites.values()
+  const runWaiting = async (): Promise<void> => {
+    for (const suite of waiting) await runSuite(suite, report)
+  }
+  await Promise.all(Array.from({ length: concurrency }, runWaiting))
+}
+
+function start({ files, isSingleThreaded }: Suite): ChildProcess {
+  const env = { ...process.env, TAP_TIMEOUT: String(timeoutS), TEST_FILES: JSON.stringify(files) }
+  const script = files.length > 1 ? suiteScript : resolve(fileURLToPath(testRoot), files[0])
+  const options = files.length > 1 ? ['--disable-warning=KabukiWarning'] : []
+  if (isSingleThreaded) options.push(...singleThreadedOptions)
+  const timeout = timeoutS === 0 ? undefined : (timeoutS + killDelayS) * 1000
+  return spawn(process.execPath, [...options, script], {
+    cwd: checkout,
+    env,
+    stdio: ['ignore', 'pipe', 'inherit'],
+    timeout,
+    killSignal: 'SIGKILL'
+  })
+}
+
+async function runSuite(suite: Suite, report: Report): Promise<void> {
+  const startedMs = performance.now()
+  const isShared = suite.files.length > 1
+  const unfinished = new Set(suite.files)
+  const output = new TapOutput()
+  const child = start(suite)
+  running.add(child)
+  const lines = createInterface({ input: child.stdout })
+  const closed = once(lines, 'close')
+  lines.on('line', line => {
+    const result = output.read(line)
+    if (isShared && result !== undefined && unfinished.delete(result.name))
+      report.printFile(result.name, result.isOk, result.timeMs)
+  })
+  const [code, signal] = await once(child, 'exit')
+  running.delete(child)
+  await Promise.race([closed, sleep(outputDelayMs, undefined, { ref: false })])
+  child.stdout.destroy()
+
+  const [current, ...notStarted] = unfinished
+  const failures = output.failures.map(({ title, details }) => ({
+    title: isShared ? title : `${current} > ${title}`,
+    details
+  }))
+  const isFinished = output.counts !== undefined && notStarted.length === 0
+  if (!isFinished || (code !== 0 && failures.length === 0)) {
+    const place = sourcePathOf(current ?? suite.files.at(-1))
+    const details = notStarted.map(file => `  It did not start ${sourcePathOf(file)}.`)
+    failures.push({ title: `The process of ${place} ended early, with ${signal ?? `exit code ${code}`}.`, details })
+  }
+  if (current !== undefined) report.printFile(current, failures.length === 0, performance.now() - startedMs)
+  report.addOutput(output)
+  for (const failure of failures) report.addFailure(failure)
+}

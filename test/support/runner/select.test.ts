@@ -1,0 +1,84 @@
+// Tests which files a path selects, and which command and process runs each file.
+
+import { readdirSync } from 'node:fs'
+import t from 'tap'
+import { selectFiles } from './select.js'
+import { suitesOf } from './suites.js'
+import { findTestFiles, imports, isInTier, tiersOf } from './test-files.js'
+
+t.test('a path selects a folder, a file, or the files that start with it', async t => {
+  const log = 'unit/store/raft/log.test.js'
+  const logSync = 'unit/store/raft/log-sync.slow.test.js'
+  const rafting = 'unit/store/rafting.test.js'
+  const files = [log, logSync, rafting]
+  const rows = [
+    [
+      [
+        'store/raft',
+        'store/raft/',
+        'test/unit/store/raft',
+        './test/unit/store/raft/',
+        'lib/store/raft',
+        'store/raft/l'
+      ],
+      [log, logSync]
+    ],
+    [
+      [
+        'store/raft/log',
+        'test/unit/store/raft/log.test.ts',
+        'dist/test/unit/store/raft/log.test.js',
+        'lib/store/raft/log.ts'
+      ],
+      [log]
+    ],
+    [['test\\unit\\store\\raft\\log.test.ts'], [log]],
+    [['test', '.', 'store', 'store/r'], files],
+    [['raft', 'store/raft/none.test.ts', '../store'], []]
+  ]
+  for (const [paths, expected] of rows) for (const path of paths) t.strictSame(selectFiles(files, path), expected, path)
+})
+
+t.test('each file runs in exactly one process', async t => {
+  const files = findTestFiles()
+  const suites = suitesOf(files)
+  t.strictSame(suites.flatMap(({ files }) => files).sort(), files)
+  const sharedClusterTests = suites.filter(
+    ({ files }) => files.length > 1 && files.some(file => file.startsWith('e2e/'))
+  )
+  t.strictSame(sharedClusterTests, [])
+})
+
+t.test('the name of a file says which commands run it', async t => {
+  t.strictSame(tiersOf('store/log.test.js'), ['quick'])
+  t.strictSame(tiersOf('e2e/kill.slow.long.test.js'), ['slow', 'long'])
+  const misnamed = findTestFiles().filter(file => !/^(quick|slow|long)(,long)?(,root)?$/.test(tiersOf(file).join()))
+  t.strictSame(misnamed, [])
+})
+
+t.test('no command misses a file that has tests for it', async t => {
+  for (const tier of ['long', 'root'] as const) {
+    const missed = findTestFiles().filter(file => imports(file, `support/${tier}.js`) && !isInTier(file, tier))
+    t.strictSame(missed, [], `add .${tier} to the names of these files`)
+  }
+})
+
+const foldersIn = (parent: string): string[] =>
+  readdirSync(parent, { withFileTypes: true })
+    .filter(entry => entry.isDirectory())
+    .map(({ name }) => `${parent}/${name}`)
+
+t.test('every folder of lib has quick tests', async t => {
+  const quick = findTestFiles().filter(file => isInTier(file, 'quick'))
+  const folders = ['lib', 'lib/tools', 'lib/hosts', 'lib/observability'].flatMap(foldersIn)
+  t.ok(folders.length > 10)
+  for (const folder of folders) t.not(selectFiles(quick, `${folder}/`).length, 0, folder)
+})
+
+t.test('the top of lib has at most ten folders', async t => {
+  t.ok(foldersIn('lib').length <= 10, 'put a new folder into the group that it belongs to')
+})
+
+t.test('the top of test has at most ten entries', async t => {
+  t.ok(readdirSync('test').length <= 10, 'put a new test into the folder for its method')
+})

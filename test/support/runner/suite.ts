@@ -1,0 +1,18 @@
+// Runs the test files that TEST_FILES lists in one process, each as a subtest.
+//
+// A file also runs on its own, without changes. While it is being imported here, the tests and the timeout that it
+// gives the root are redirected to its subtest.
+
+import t from 'tap'
+
+const files: readonly string[] = JSON.parse(process.env.TEST_FILES ?? '[]')
+const { test, teardown, testdir, setTimeout } = t
+for (const file of files)
+  await test(file, async subtest => {
+    t.test = (...args) => subtest.test(...args)
+    t.teardown = (...args) => subtest.teardown(...args)
+    t.testdir = (...args) => subtest.testdir(...args)
+    t.setTimeout = (...args) => subtest.setTimeout(...args)
+    await import(`../../${file}`)
+    Object.assign(t, { test, teardown, testdir, setTimeout })
+  })

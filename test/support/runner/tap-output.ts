@@ -1,0 +1,84 @@
+// Reads the TAP that one process prints, and keeps its counts, its failures and its reasons for skipping.
+
+export interface Counts {
+  pass: number
+  fail: number
+  skip: number
+}
+
+export interface Failure {
+  /** The titles of the enclosing tests and of the assertion. */
+  readonly title: string
+  readonly details: string[]
+}
+
+export interface TopLevelResult {
+  readonly name: string
+  readonly isOk: boolean
+  readonly timeMs: number
+}
+
+/** A test that is skipped for another reason lacks a prerequisite. */
+const expectedSkip = /^only in test:long$|^not chosen$|^this host cannot |lacks the capability /
+
+export class TapOutput {
+  /** tap prints the counts last, so they are missing if the process ended early. */
+  counts: Counts | undefined
+  readonly failures: Failure[] = []
+  readonly missingPrerequisites = new Set<string>()
+  /** The enclosing subtests, by depth. */
+  readonly #names: string[] = []
+  /** The failure whose details are being read. */
+  #current: Failure | undefined
+
+  /** Returns a result if the line ends a test at the top level. */
+  read(line: string): TopLevelResult | undefined {
+    const depth = (line.length - line.trimStart().length) >> 2
+    const subtest = /^ *# Subtest: (.*)$/.exec(line)
+    const result = /^ *(not )?ok \d+ ?-? ?(.*?)(?: ?# SKIP ?(.*)| # time=([\d.]+)(m?s))?$/.exec(line)
+    if (line.startsWith('# { total: ')) this.counts = parseCounts(line)
+    else if (subtest !== null) this.#enter(depth, subtest[1])
+    else if (result !== null) return this.#readResult(depth, result)
+    else this.#readDetail(line)
+    return undefined
+  }
+
+  #enter(depth: number, name: string): void {
+    this.#current = undefined
+    this.#names.length = depth
+    this.#names[depth] = name
+  }
+
+  #readResult(depth: number, [, not, name, skipReason, time = '0', unit]: RegExpExecArray): TopLevelResult | undefined {
+    this.#current = undefined
+    const title = [...this.#names.slice(0, depth), name].join(' > ')
+    // tap still evaluates a skipped assertion, so its line can start with `not ok`.
+    const isOk = not === undefined || skipReason !== undefined
+    if (!isOk) this.#addFailure(title)
+    if (skipReason === '')
+      this.failures.push({
+        title,
+        details: ['This test is skipped without a reason. Take one from test/support/prerequisites.ts.']
+      })
+    else if (skipReason !== undefined && !expectedSkip.test(skipReason)) this.missingPrerequisites.add(skipReason)
+    if (depth > 0) return undefined
+    return { name, isOk, timeMs: Number(time) * (unit === 's' ? 1000 : 1) }
+  }
+
+  #addFailure(title: string): void {
+    // A parent fails with its subtest, and adds no information.
+    if (this.failures.some(inner => inner.title.startsWith(`${title} > `))) return
+    this.#current = { title, details: [] }
+    this.failures.push(this.#current)
+  }
+
+  #readDetail(line: string): void {
+    this.#current?.details.push(line)
+    if (line.trim() === '...') this.#current = undefined
+  }
+}
+
+function parseCounts(line: string): Counts {
+  const count = (name: string): number => Number(new RegExp(`${name}: (\\d+)`).exec(line)?.[1] ?? 0)
+  return { pass: count('pass'), fail: count('fail'), skip: count('skip') }
+}

@@ -1,0 +1,32 @@
+// The simulator confirms the causes that `kabuki why` names. `counterfactuals/judge.ts` describes the experiment.
+
+import t from 'tap'
+import { catalogue } from '../../../../lib/faults/index.js'
+import { isLong } from '../../../support/long.js'
+import { assertVerdicts, judgePlan } from './counterfactuals/judge.js'
+import { planFaults } from './counterfactuals/plan.js'
+import { simulatedRunOf } from './counterfactuals/simulated-run.js'
+
+/** The seeds below 1,001 were used to develop the explanations. */
+const { FIRST_SEED = '1001', ANSWERS = isLong ? '1000' : '20' } = process.env
+
+t.setTimeout(3_000_000)
+
+t.test('the plans draw from every kind of fault', async t => {
+  const plans = Array.from({ length: 200 }, (_, seed) => planFaults(seed, 'simulator'))
+  const drawn = new Set(plans.flatMap(({ faults }) => faults.map(({ fault }) => fault.action)))
+  const kinds = Object.values<any>(catalogue).filter(({ endsFaults }) => endsFaults !== true)
+  t.strictSame(
+    kinds.map(({ name }) => name).filter(name => !drawn.has(name)),
+    []
+  )
+})
+
+t.test('a change needs the faults that its answer names, and no others', { timeout: 3_000_000 }, async t => {
+  const verdicts = []
+  for (let seed = Number(FIRST_SEED); verdicts.length < Number(ANSWERS); seed++) {
+    const plan = planFaults(seed, 'simulator')
+    verdicts.push(...(await judgePlan(seed, plan, simulatedRunOf(seed, plan.options))))
+  }
+  assertVerdicts(t, verdicts, 0.98)
+})

@@ -1,0 +1,72 @@
+// Runs the experiment on threads, where it either waits or advances the clock. It asks at the end.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { callControl, controlSocketPath } from '../../../../../lib/io/control/node/index.js'
+import { conditionOf } from '../../../../simulation/simulated-cluster.js'
+import { lastChangesOf, runSeconds } from './judge.js'
+import { Observer, watchedKinds } from './observer.js'
+import { workloads } from './workloads.js'
+
+const { startCluster } = await import(new URL('../../../../../bundle/index.js', import.meta.url).href)
+
+const timeoutMs = 120_000
+/** With the default, a busy machine causes elections that no fault explains. */
+const storeTiming = { electionTimeoutMs: 2_500, heartbeatIntervalMs: 250 }
+const stepSecondsMax = 10
+
+async function createWorkloads({ client }): Promise<void> {
+  await client.apply(workloads)
+  const isReady = object =>
+    object?.status?.readyReplicas === 1 || object?.status?.ready === 1 || conditionOf(object ?? {}, 'Ready') === 'True'
+  for (const object of workloads.filter(({ kind }) => kind !== 'Service'))
+    await client.until(object, isReady, { timeoutMs })
+}
+
+async function watch(
+  { client },
+  observer: Observer,
+  { apiVersion, kind, namespace },
+  signal: AbortSignal
+): Promise<void> {
+  for await (const { type, object } of client.watch(apiVersion, kind, { namespace, signal }))
+    observer.see(kind, object, type === 'DELETED', 0)
+}
+
+async function injectFaults(cluster, observer: Observer, faults, mode: 'wait' | 'advance'): Promise<void> {
+  const status = () =>
+    callControl(controlSocketPath(cluster.dataDir), { method: 'status', params: {} }, timeoutMs) as any
+  for (let second = 0; second < runSeconds; ) {
+    const { actors } = await status()
+    const leaders = actors.filter(
+      ({ actor, role, state }) => actor === 'store' && role === 'leader' && state === 'running'
+    )
+    observer.seeStoreLeader(leaders.length === 1 ? leaders[0].address : undefined, 0)
+    for (const { fault } of faults.filter(({ atSeconds }) => atSeconds === second)) await cluster.break(fault)
+    const later = faults.map(({ atSeconds }) => atSeconds).filter(atSeconds => atSeconds > second)
+    const next = Math.min(second + stepSecondsMax, runSeconds, ...later)
+    await (mode === 'wait' ? sleep((next - second) * 1000) : cluster.advance((next - second) * 1000))
+    second = next
+  }
+}
+
+export const threadedRunOf =
+  (options: object, mode: 'wait' | 'advance', start: (work: () => Promise<any>) => Promise<any>) =>
+  async (faults, { asks }) => {
+    const cluster = await start(async () => {
+      const started = await startCluster({ ...options, ...storeTiming })
+      await createWorkloads(started)
+      return started
+    })
+    const watching = new AbortController()
+    try {
+      const observer = new Observer()
+      const watches = Promise.all(watchedKinds.map(kind => watch(cluster, observer, kind, watching.signal)))
+      await Promise.race([watches, injectFaults(cluster, observer, faults, mode)])
+      const { changes } = observer
+      const ask = async ([target, change]) => ({ when: `after ${mode}`, change, answer: await cluster.why(target) })
+      return { changes, answers: asks ? await Promise.all(lastChangesOf(changes).map(ask)) : [] }
+    } finally {
+      watching.abort()
+      await cluster.stop()
+    }
+  }

@@ -1,0 +1,124 @@
+import { Packr, Unpackr } from 'msgpackr'
+import { machineOf, type Outcome } from '../../../../lib/runtime/actor/index.js'
+import { injectChange, setLinkConditions, World } from '../../../../lib/runtime/sim/index.js'
+import type { FaultTarget, Harness, LogLine } from './harness.js'
+import { runSemanticsSuite } from './semantics.js'
+import {
+  jarPort,
+  type PuppetAction,
+  type PuppetArgs,
+  type PuppetProtocol,
+  type PuppetRef,
+  testActors
+} from './test-actors.js'
+
+const limitMs = 60_000
+const packr = new Packr({ sequential: true })
+const unpackr = new Unpackr({ sequential: true, structures: [] })
+
+/**
+ * Runs the semantics tests in the simulator. Each case has its own seed, and about half of the cases serialize their
+ * messages as real threads do.
+ */
+class SimHarness implements Harness {
+  readonly skipTime = true
+  readonly #world: World
+  readonly #lines: LogLine[] = []
+
+  constructor(seed: number) {
+    this.#world = new World({
+      seed,
+      messagePassing: { wireCopy: body => unpackr.unpack(packr.pack(body)), wireCopyShare: 0.5 },
+      ports: { jar: jarPort }
+    })
+    this.#world.onLog(line => this.#lines.push(line))
+  }
+
+  async start(address: string, actor = 'puppet', args?: PuppetArgs, thread?: string): Promise<void> {
+    const before = this.#started(address)
+    this.#world.start(address, testActors[actor] as NonNullable<(typeof testActors)[string]>, args, thread)
+    await this.until(`${address} started`, () => this.#started(address) > before)
+  }
+
+  async ask<K extends keyof PuppetProtocol>(
+    to: string,
+    type: K,
+    body?: Parameters<PuppetProtocol[K]>[0],
+    timeoutMs = limitMs
+  ): Promise<Outcome<ReturnType<PuppetProtocol[K]>>> {
+    const outcome = this.#world.client.call(to as PuppetRef, timeoutMs, type as 'play', body as PuppetAction[])
+    return outcome as unknown as Outcome<ReturnType<PuppetProtocol[K]>>
+  }
+
+  async kill(target: FaultTarget): Promise<void> {
+    if ('actor' in target) injectChange(this.#world, { fault: 'crashActor', ...target })
+    else if ('thread' in target) injectChange(this.#world, { fault: 'crashThread', ...target })
+    else injectChange(this.#world, { fault: 'crashMachine', ...target, power: false })
+  }
+
+  async cutPower(machine: string): Promise<void> {
+    injectChange(this.#world, { fault: 'crashMachine', machine, power: true })
+  }
+
+  async restorePower(machine: string): Promise<void> {
+    injectChange(this.#world, { fault: 'restartMachine', machine })
+  }
+
+  async pause(target: FaultTarget): Promise<void> {
+    if ('actor' in target) injectChange(this.#world, { fault: 'pauseActor', ...target })
+    else if ('thread' in target) injectChange(this.#world, { fault: 'pauseThread', ...target })
+    else injectChange(this.#world, { fault: 'pauseMachine', ...target })
+  }
+
+  async resume(target: FaultTarget): Promise<void> {
+    if ('actor' in target) injectChange(this.#world, { fault: 'resumeActor', ...target })
+    else if ('thread' in target) injectChange(this.#world, { fault: 'resumeThread', ...target })
+    else injectChange(this.#world, { fault: 'resumeMachine', ...target })
+  }
+
+  lines(): readonly LogLine[] {
+    return this.#lines
+  }
+
+  async until(description: string, predicate: () => boolean | Promise<boolean>): Promise<void> {
+    if (!this.#world.runUntil(() => predicate() === true, this.#world.nowMs + limitMs))
+      throw new Error(`in vain: ${description}`)
+  }
+
+  async pass(ms: number): Promise<void> {
+    this.#world.run(this.#world.nowMs + ms)
+  }
+
+  async advanceCluster(ms: number): Promise<void> {
+    this.#world.advanceCluster(ms)
+  }
+
+  async counters(thread: string): Promise<{ deadLetters: number; refused: number; expired: number }> {
+    const counters = this.#world.machine(machineOf(thread)).thread(thread).dispatcher?.counters
+    if (counters === undefined) throw new Error(`${thread} does not run`)
+    return counters
+  }
+
+  readonly setLinks: Harness['setLinks'] = async (links, stalled) => setLinkConditions(this.#world, links, stalled)
+  readonly setClocks: Harness['setClocks'] = async clocks => this.#world.setClocks(clocks)
+
+  async fillDisk(machine: string, full: boolean): Promise<void> {
+    injectChange(this.#world, { fault: 'fullDisk', machine, full })
+  }
+
+  async slowDisk(machine: string, ms: number): Promise<void> {
+    // A sync takes at least 100 µs times the factor, so this makes it take at least `ms`.
+    injectChange(this.#world, { fault: 'slowDisk', machine, factor: ms * 10 })
+  }
+
+  async close(): Promise<void> {}
+
+  #started(address: string): number {
+    return this.#lines.filter(line => line.address === address && line.event === 'started').length
+  }
+}
+
+let seed = 0
+const rounds = 3
+for (let round = 1; round <= rounds; round++)
+  runSemanticsSuite(`simulator, round ${round}`, async () => new SimHarness(++seed))

@@ -1,0 +1,87 @@
+// Tests which actions the dashboard offers for a machine or an actor, and how action requests are parsed and validated.
+
+import t from 'tap'
+import { catalogue } from '../../../../lib/faults/index.js'
+import { faultButtonsFor, faultsFor, readAction } from '../../../../lib/tools/dashboard/actions/index.js'
+
+const defaultOptions = { stayDown: false, peer: undefined, delayMs: 200 }
+const machine = { target: 'worker-1', isMachine: true, state: 'running', isLeader: false, hasLinkFaults: false }
+const titles = (subject, options = defaultOptions) => faultButtonsFor(subject, options).map(({ title }) => title)
+
+t.test("the offered actions depend on the target's current state", async t => {
+  t.strictSame(titles(machine), ['Cut the power', 'Kill', 'Pause', 'Partition', 'Slow down'])
+  t.strictSame(titles({ ...machine, state: 'paused', hasLinkFaults: true }), [
+    'Cut the power',
+    'Kill',
+    'Resume',
+    'Partition',
+    'Slow down',
+    'Heal links'
+  ])
+  t.strictSame(titles({ ...machine, state: 'down' }), ['Restart', 'Partition', 'Slow down'])
+  t.strictSame(titles({ ...machine, target: 'control-0/store', isMachine: false }), ['Kill', 'Pause'])
+  t.strictSame(titles({ ...machine, target: 'control-0/store', isMachine: false, state: 'down' }), ['Restart'])
+})
+
+t.test('every offered action is valid and uses the chosen options', async t => {
+  const choices = ['running', 'paused', 'down'].flatMap(state =>
+    faultButtonsFor({ ...machine, state, hasLinkFaults: true }, { stayDown: true, peer: 'worker-2', delayMs: 20 })
+  )
+  for (const { fault, hint } of choices) {
+    t.hasStrict(readAction(fault), fault)
+    t.ok(hint.endsWith('.'), hint)
+  }
+  t.match(choices.find(({ fault }) => fault.action === 'kill').hint, /stays down until you restart it/)
+  t.hasStrict(choices.find(({ fault }) => fault.action === 'slow').fault, {
+    targets: ['worker-1', 'worker-2'],
+    delayMs: 20
+  })
+})
+
+t.test('every fault in the catalogue is offered, and only for targets that it can affect', async t => {
+  const faultNamesFor = targetKind => faultsFor(targetKind).map(({ name }) => name)
+  const offered = ['machine', 'member', 'node', 'pod', 'api'].flatMap(faultNamesFor)
+  t.strictSame(
+    catalogue.filter(({ name, endsFaults }) => endsFaults !== true && !offered.includes(name)).map(({ name }) => name),
+    ['stop'],
+    'only `stop` is missing, because no form targets a single component'
+  )
+  t.strictSame(
+    ['machine', 'node', 'pod'].map(targetKind =>
+      ['kill', 'cut', 'shutdown', 'crash'].filter(name => faultNamesFor(targetKind).includes(name))
+    ),
+    [
+      ['kill', 'cut'],
+      ['kill', 'cut', 'shutdown'],
+      ['kill', 'crash']
+    ]
+  )
+  const countDiskFaults = targetKind => faultNamesFor(targetKind).filter(name => name.endsWith('-disk')).length
+  t.strictSame(
+    ['machine', 'member', 'node'].map(countDiskFaults),
+    [0, 4, 0],
+    'disk faults are offered only for store members'
+  )
+})
+
+t.test('the action route accepts both the current and the originally released request format', async t => {
+  const cut = { action: 'cut', targets: ['a', 'b'] }
+  t.strictSame(readAction({ deed: 'cut', target: 'a', other: 'b' }), cut)
+  t.strictSame(readAction({ ...cut, for: '2s' }), { ...cut, forMs: 2_000 })
+  t.strictSame(readAction({ deed: 'kill', target: 'a', power: false, stayDown: true }), {
+    action: 'kill',
+    targets: ['a'],
+    stayDown: true
+  })
+  t.strictSame(readAction({ deed: 'heal' }), { action: 'heal', targets: [] })
+  t.strictSame(readAction({ deed: 'remove', key: 'pods/default/a' }), { action: 'remove', key: 'pods/default/a' })
+  t.match(readAction({ ...cut, colour: 'red' }), /cut has no option colour/)
+})
+
+t.test('the scale action requires a replica count, and the restart action requires an object key', async t => {
+  const scale = { action: 'scale', key: 'deployments/default/web' }
+  t.strictSame(readAction({ ...scale, replicas: 0 }), { ...scale, replicas: 0 })
+  for (const replicas of [undefined, -1, 1.5, '3', 2 ** 31])
+    t.match(readAction({ ...scale, replicas }), /^replicas must be a whole number/)
+  t.equal(readAction({ action: 'restart' }), 'restart needs the key of an object')
+})

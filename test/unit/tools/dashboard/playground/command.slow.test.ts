@@ -1,0 +1,117 @@
+// Tests how `kabuki playground` serves or exports the site, validates links and traces, and opens a browser.
+
+import { spawn, spawnSync } from 'node:child_process'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { get } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import t from 'tap'
+import { browserCommand } from '../../../../../lib/runtime/platform/index.js'
+import { skipUnlessSignals } from '../../../../support/prerequisites.js'
+import { exampleFile } from './load-example-and-find-failure.js'
+
+const command = fileURLToPath(new URL('../../../../../bundle/kabuki.js', import.meta.url))
+const playground = (...args: string[]) =>
+  spawnSync(process.execPath, [command, 'playground', ...args], { encoding: 'utf8' })
+const directory = mkdtempSync(join(tmpdir(), 'kabuki-playground-'))
+t.teardown(() => rmSync(directory, { recursive: true }))
+const trace = join(directory, 'a run #1.trace')
+const traceText = '{"what":"trace","version":3,"source":"simulator","title":"A run","beganMs":0}\n'
+writeFileSync(trace, traceText)
+
+/** Sends a request, optionally with a different Host header, and returns the response's status and text. */
+const request = (url: string, host?: string, method = 'GET') =>
+  new Promise(resolve => {
+    get(url, { method, ...(host === undefined ? {} : { headers: { host } }) }, async response => {
+      let text = ''
+      for await (const chunk of response.setEncoding('utf8')) text += chunk
+      resolve({ status: response.statusCode, text })
+    })
+  })
+
+t.test('the playground is served only to localhost, and exits cleanly on SIGINT', async t => {
+  const child = spawn(process.execPath, [command, 'playground', trace, '--no-open', '-o', 'json'], {
+    stdio: ['ignore', 'pipe', 'inherit']
+  })
+  t.teardown(() => child.kill('SIGKILL'))
+  let output = ''
+  for await (const chunk of child.stdout.setEncoding('utf8')) {
+    output += chunk
+    if (output.includes('}')) break
+  }
+  const { page } = JSON.parse(output)
+  t.match(page, /^http:\/\/127\.0\.0\.1:\d+\/\?trace=saved\.trace$/)
+  const { origin, port } = new URL(page)
+  t.match(await request(page), { status: 200, text: 'data-source="playground"' })
+  t.hasStrict(await request(`${origin}/saved.trace`), { status: 200, text: traceText })
+  t.hasStrict(await request(page, `localhost:${port}`), { status: 200 })
+  t.match(await request(page, 'rebound.example'), { status: 403, text: /only accepts requests from this machine/ })
+  t.hasStrict(await request(`${origin}/..%2fpackage.json`), { status: 404 })
+  t.hasStrict(await request(page, undefined, 'POST'), { status: 405 })
+  const ended = new Promise(resolve => child.once('exit', resolve))
+  child.kill('SIGINT')
+  t.equal(await ended, 0, 'it exits cleanly', { skip: skipUnlessSignals })
+})
+
+t.test('the --out flag overwrites an earlier export, but rejects a folder with other files', async t => {
+  const site = join(directory, 'site')
+  for (const _ of [1, 2]) t.equal(playground('--out', site).status, 0)
+  writeFileSync(join(site, 'part-OLD.js'), '')
+  t.match(playground('--out', site, trace).stdout, /index\.html\?trace=saved\.trace/)
+  t.notOk(existsSync(join(site, 'part-OLD.js')))
+  for (const name of ['index.html', 'page.css', 'page.js', 'world.js']) t.ok(readdirSync(site).includes(name), name)
+  t.match(readFileSync(join(site, 'index.html'), 'utf8'), 'data-source="playground"')
+  t.equal(playground('--out', site, exampleFile('lock')).status, 0)
+  t.strictSame(
+    ['kabuki-system.js', 'world.js'].map(name => existsSync(join(site, name))),
+    [true, false]
+  )
+  writeFileSync(join(site, 'thesis.txt'), '')
+  t.match(playground('--out', site), { status: 1, stderr: /contains thesis\.txt, which is not a playground file/ })
+})
+
+t.test('invalid links and files are rejected immediately', async t => {
+  const rows = [
+    [['#seed=x'], /invalid: seed/],
+    [['http://127.0.0.1:7500/#seed=7&colour=red'], /newer version of kabuki/],
+    [['nowhere.trace'], /nowhere\.trace does not exist/],
+    [[directory], /is not a file/],
+    [['#seed=7', '--seed', '8'], /remove --seed/],
+    [[trace, '#seed=7'], /the second argument must be a link/],
+    [[exampleFile('lock'), '#seed=7&deeds=1:crash:pod/web'], /crash needs Kubernetes/]
+  ] as const
+  for (const [args, reason] of rows) t.match(playground(...args, '--no-open'), { status: 1, stderr: reason })
+})
+
+t.test('an experiment is left to the browser, unless it needs something that a browser lacks', async t => {
+  const file = join(directory, 'pause.yaml')
+  const site = join(directory, 'experiment-site')
+  const placeOf = (cluster: string, ...args: string[]) => {
+    writeFileSync(file, `question: Why?\ncluster: { nodes: 0, stores: 1${cluster} }\nsteps: [{ wait: 1s }]\n`)
+    const { stdout, stderr } = playground(file, ...args, '--out', site, '-o', 'json')
+    return { place: stdout && JSON.parse(stdout).place, stderr }
+  }
+  t.equal(placeOf('', '#at=500', '--seed', '4').place, '#experiment=pause.yaml%2C+seed+4&at=500')
+  t.hasStrict(JSON.parse(readFileSync(join(site, 'experiment.json'), 'utf8')), { seed: 4 })
+  t.match(placeOf('', '#experiment=other').stderr, /a link to this run/)
+  t.match(placeOf(', kubernetesVersion: "1.35"'), { place: /^\?trace=/, stderr: /cannot simulate Kubernetes 1\.35/ })
+})
+
+t.test('a browser is opened only from an interactive terminal on a local desktop', async t => {
+  const url = 'http://127.0.0.1:1/#seed=7&at=1'
+  const rows = [
+    [{ DISPLAY: ':0' }, 'linux', true, 'xdg-open'],
+    [{ WAYLAND_DISPLAY: 'wayland-0' }, 'linux', true, 'xdg-open'],
+    [{}, 'linux', true, undefined],
+    [{ DISPLAY: ':0' }, 'linux', false, undefined],
+    [{ DISPLAY: ':0', SSH_CONNECTION: 'a b' }, 'linux', true, undefined],
+    [{}, 'darwin', true, 'open'],
+    [{}, 'win32', true, 'rundll32']
+  ] as const
+  for (const [environment, platform, isTerminal, program] of rows) {
+    const commandLine = browserCommand(url, { environment, platform, isTerminal })
+    t.equal(commandLine?.[0], program)
+    if (commandLine !== undefined) t.equal(commandLine.at(-1), url, 'the URL is passed as a single argument')
+  }
+})

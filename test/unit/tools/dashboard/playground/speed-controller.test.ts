@@ -1,0 +1,48 @@
+// Tests the playground's speed while a scheduler or controller manager is replaced.
+
+import t from 'tap'
+import { SpeedController } from '../../../../../lib/tools/dashboard/playground/speed-controller.js'
+
+const leads = (address: string) => (controller, atUs) =>
+  controller.handleRecord({ what: 'note', atUs, address, event: 'started leading', fields: {} })
+const kill = (address: string) => (controller, atUs) =>
+  controller.handleAction(atUs, { action: 'kill', targets: [address] })
+const choose = (speed: number) => controller => controller.setUserSpeed(speed)
+const wait = () => {}
+
+t.test('slow motion changes to real time until a dead leader’s Lease has a new holder', async t => {
+  const cases = [
+    [
+      [kill('a/scheduler'), wait, leads('b/scheduler')],
+      [1, 1, 0.05]
+    ],
+    [
+      [kill('a/scheduler'), kill('a/controller-manager'), leads('b/scheduler'), leads('b/controller-manager')],
+      [1, 1, 1, 0.05]
+    ],
+    [
+      [kill('a/scheduler'), wait, wait, wait, wait],
+      [1, 1, 1, 1, 0.05]
+    ],
+    [[kill('b/scheduler')], [0.05]],
+    [
+      [choose(10), kill('a/scheduler'), leads('b/scheduler')],
+      [10, 10, 10]
+    ],
+    [
+      [kill('a/scheduler'), choose(10), leads('b/scheduler')],
+      [1, 10, 10]
+    ]
+  ]
+  for (const [steps, expected] of cases) {
+    const controller = new SpeedController(false)
+    for (const step of [choose(0.05), leads('a/scheduler'), leads('a/controller-manager')]) step(controller, 0)
+    const speeds = steps.map((step, index) => {
+      const atUs = index * 5_000_000
+      step(controller, atUs)
+      controller.advanceTo(atUs)
+      return controller.speed
+    })
+    t.strictSame(speeds, expected)
+  }
+})

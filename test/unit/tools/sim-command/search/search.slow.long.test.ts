@@ -1,0 +1,85 @@
+// Runs consecutive seeds of every workload. Each gets one seed by default, and `KABUKI_SIM_SEEDS` sets their total.
+//
+// `npm run test:long` (`KABUKI_LONG`) runs about 96 seeds, plus the seeds that have found bugs before.
+
+import { readFileSync } from 'node:fs'
+import t, { type Test } from 'tap'
+import { coverageTables } from '../../../../../bin/commands/sim/summary.js'
+import {
+  type BatchResult,
+  formatRareEvent,
+  type SeedBatch,
+  searchWorkloads
+} from '../../../../../lib/tools/sim-command/search/search.js'
+import {
+  type RunOptions,
+  replayCommandOf,
+  type WorkloadName,
+  workloads
+} from '../../../../../lib/tools/sim-command/workloads/index.js'
+import { isLong } from '../../../../support/long.js'
+import { inlineRunner } from './inline-runner.js'
+
+const seedsCount = Number(process.env.KABUKI_SIM_SEEDS ?? (isLong ? 96 : 1))
+const firstSeed = 1000
+const rerunFraction = 0.1 // The fraction of seeds that run a second time, to check that runs are deterministic.
+const names = Object.keys(workloads) as WorkloadName[]
+const isCluster = (workload: WorkloadName): boolean => workloads[workload].scope === 'cluster'
+/** Relative numbers of seeds. A whole cluster runs everything, so it has the most that can go wrong. */
+const weightOf = (workload: WorkloadName): number => (isCluster(workload) ? 2 : 1)
+const totalWeight = names.reduce((sum, name) => sum + weightOf(name), 0)
+interface Regression {
+  readonly workload: WorkloadName
+  readonly seed: number
+  readonly options?: RunOptions
+}
+const regressions: Regression[] = isLong
+  ? JSON.parse(readFileSync('test/unit/tools/sim-command/search/regression-seeds.json', 'utf8'))
+  : []
+const modules = {
+  store: new URL('../../../../../lib/hosts/simulator/node/store-seed.js', import.meta.url).href,
+  cluster: new URL('../../../../../lib/hosts/simulator/node/cluster-seed.js', import.meta.url).href
+}
+const moduleOf = (workload: WorkloadName): string => modules[workloads[workload].scope]
+
+function batchOf(workload: WorkloadName): SeedBatch {
+  const count = Math.ceil((seedsCount * weightOf(workload)) / totalWeight)
+  const regressionSeeds = regressions
+    .filter(row => row.workload === workload && row.options === undefined)
+    .map(({ seed }) => seed)
+  return {
+    workload,
+    seeds: [...new Set([...Array.from({ length: count }, (_, at) => firstSeed + at), ...regressionSeeds])],
+    twice: isLong || ['kv', 'kubernetes'].includes(workload) ? Math.ceil(rerunFraction * count) : 0,
+    options: {}
+  }
+}
+
+/** The regression seeds that need specific options. */
+const regressionBatches = regressions.flatMap(({ workload, seed, options }): SeedBatch[] =>
+  options === undefined ? [] : [{ workload, seeds: [seed], twice: 0, options }]
+)
+
+function assertBatchPassed(t: Test, { lot: batch, results, crashed, rare }: BatchResult): void {
+  const { workload, options } = batch
+  const commandFor = (seed: number): string => replayCommandOf({ workload, seed, options })
+  t.equal(results.length + crashed.length, batch.seeds.length, 'every seed has exactly one result')
+  for (const { seed, violations, unknown } of results) {
+    for (const { guarantee, excerpt } of violations) t.fail(`${commandFor(seed)}: ${guarantee}\n${excerpt}`)
+    if (unknown !== undefined) t.fail(`${commandFor(seed)} is not decided: ${unknown}`)
+  }
+  for (const { seed, error } of crashed) t.fail(`${commandFor(seed)}: ${error}`)
+  for (const line of coverageTables({ lot: batch, results, crashed, rare })) t.comment(line)
+  t.strictSame(rare.map(formatRareEvent), [])
+}
+
+t.test('no seed violates a guarantee, runs are deterministic, and the seeds cover the intended events', async t => {
+  const {
+    lots: batches,
+    processorMs,
+    tookMs
+  } = await searchWorkloads(inlineRunner, moduleOf, [...names.map(batchOf), ...regressionBatches], () => {})
+  t.comment(`${Math.round(processorMs / 1000)} s of processor time, ${Math.round(tookMs / 1000)} s`)
+  t.equal(batches.length, names.length + regressionBatches.length)
+  for (const result of batches) await t.test(result.lot.workload, async t => assertBatchPassed(t, result))
+})

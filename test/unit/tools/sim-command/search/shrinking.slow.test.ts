@@ -1,0 +1,98 @@
+// Tests that a bug planted in the store is found, and that its seed shrinks to a shorter run with fewer faults and
+// clients.
+
+import { readFileSync } from 'node:fs'
+import t from 'tap'
+import { apiGuarantees, checkHistory, decodeHistory } from '../../../../../lib/tools/checkers/index.js'
+import { writeFailureFiles } from '../../../../../lib/tools/sim-command/search/failure-files.js'
+import { shrinkWorkloadFailure } from '../../../../../lib/tools/sim-command/search/shrink-runner.js'
+import { isFailing, replayCommandOf, type SeedResponse } from '../../../../../lib/tools/sim-command/workloads/index.js'
+import { inlineRunner } from './inline-runner.js'
+
+const module = new URL('./flawed-seed.js', import.meta.url).href
+const workload = 'kv'
+// The first failing seed must fail early in its run, because shrinking cannot remove the time before the failure.
+const seedFirst = 1
+const seedsMax = 8
+const forMs = 6_000
+const runsMax = 40 // Further runs would only remove operations one at a time.
+
+t.test('stale reads from a restarted member are found, and the failing seed shrinks', { timeout: 600_000 }, async t => {
+  const results: SeedResponse[] = []
+  const tasks = Array.from({ length: seedsMax }, (_, at) => ({
+    module,
+    seed: seedFirst + at,
+    order: { workload, options: { forMs } }
+  }))
+  t.strictSame(await inlineRunner.runAll<SeedResponse>(tasks, seedResult => void results.push(seedResult)), [])
+  const failing = results.filter(isFailing).sort((a, b) => a.seed - b.seed)
+  t.ok(
+    failing.length > seedsMax / 4,
+    `more than a quarter of the seeds find the bug (${failing.length} of ${seedsMax})`
+  )
+  const [result] = failing
+  if (result === undefined) return
+  const violated = result.violations[0]?.guarantee
+  t.match(violated, /at least as new as every answer/)
+  const original = { workload, seed: result.seed, options: { forMs } } as const
+  const progress: number[] = []
+  const minimized = await shrinkWorkloadFailure(
+    inlineRunner,
+    module,
+    { case: original, result },
+    runsMax,
+    runs => void progress.push(runs)
+  )
+  t.equal(minimized.finalResult.violations[0]?.guarantee, violated, 'the shrunk run violates the same guarantee')
+  t.ok(
+    minimized.runs <= runsMax + 2 && progress.at(-1) === minimized.runs,
+    `shrinking stays within its budget and reports progress (${minimized.runs} runs)`
+  )
+  t.ok(
+    minimized.finalResult.strikes.length >= 1 && minimized.finalResult.strikes.length <= 3,
+    `1 to 3 strikes remain, because the bug needs a restart (got ${minimized.finalResult.strikes.length})`
+  )
+  t.ok(minimized.finalResult.strikes.length < result.strikes.length)
+  t.ok(
+    minimized.finalResult.operations < result.operations / 2,
+    `fewer than half of the operations remain (${minimized.finalResult.operations} of ${result.operations})`
+  )
+  t.ok(minimized.finalResult.virtualMs <= result.virtualMs)
+  t.ok((minimized.finalResult.history?.operations.length ?? 0) > 0, 'the result includes the client history')
+  const { seed, options } = minimized.case
+  const replay = await inlineRunner.run<SeedResponse>({ module, seed, order: { workload, options } })
+  t.equal(replay.traceHash, minimized.finalResult.traceHash, 'the seed and options reproduce the shrunk run')
+})
+
+t.test(
+  'a failing API history is saved as JSON Lines that violate the same guarantee, and as an HTML report',
+  async t => {
+    const flawed = new URL('./flawed-cluster-seed.js', import.meta.url).href
+    const original = {
+      workload: 'kubernetes',
+      seed: 3,
+      options: { faults: [], forMs: 8_000, plan: { calmMs: 2_000 } }
+    } as const
+    const result = await inlineRunner.run<SeedResponse>({
+      module: flawed,
+      seed: original.seed,
+      order: { workload: original.workload, options: original.options }
+    })
+    t.equal(result.violations[0]?.guarantee, apiGuarantees.agreement, 'lists and watches disagree with the planted UID')
+    t.equal(result.api, undefined, 'the history is returned only on request')
+    const minimized = await shrinkWorkloadFailure(inlineRunner, flawed, { case: original, result }, 0, () => undefined)
+    const files = writeFailureFiles(t.testdir(), minimized.case, minimized.finalResult)
+    t.strictSame(
+      files.map(name => name.slice(name.lastIndexOf('.'))),
+      ['.json', '.jsonl', '.html']
+    )
+    const [, lines, html] = files.map(name => readFileSync(name, 'utf8'))
+    const history = decodeHistory(String(lines).split('\n'))
+    if (typeof history === 'string') return t.fail(history)
+    t.equal(history.kind, 'api')
+    t.hasStrict(checkHistory(history).violations[0], { guarantee: apiGuarantees.agreement })
+    t.equal(history.header.about, replayCommandOf(minimized.case))
+    t.match(html, / marked/)
+    t.notMatch(readFileSync(files[0] as string, 'utf8'), /"api"/)
+  }
+)

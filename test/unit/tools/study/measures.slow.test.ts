@@ -1,0 +1,87 @@
+// Tests the measures of simulated runs against their traces, which record the same changes independently.
+
+import { readFileSync } from 'node:fs'
+import t from 'tap'
+import { runInSimulator } from '../../../../lib/hosts/simulator/node/run-chaos-experiment.js'
+import { runSeed } from '../../../../lib/hosts/simulator/node/study-seed.js'
+import { readStudy } from '../../../../lib/tools/study/index.js'
+
+const read = text => readStudy('x.yaml', text, { load: () => '', loadText: () => '' })
+const example = name => readFileSync(`examples/studies/${name}.yaml`, 'utf8')
+
+async function run(text, seed = 1) {
+  const records = []
+  const report = await runInSimulator(read(text).variants[0].experiment, {
+    seed,
+    record: record => records.push(record)
+  })
+  const measures = Object.fromEntries(report.measures.map(measure => [measure.name, measure]))
+  const faultUs = records.find(({ what }) => what === 'deed')?.atUs
+  const msUntil = isChange => (records.find(record => record.atUs >= faultUs && isChange(record)).atUs - faultUs) / 1000
+  return { report, measures, msUntil }
+}
+
+t.test('an election is measured to the moment at which the new leader says so', async t => {
+  for (const seed of [1, 2, 3]) {
+    const { measures, msUntil } = await run(example('elections'), seed)
+    const tracedMs = msUntil(
+      ({ what, state, facts }) => what === 'actor' && state === 'running' && facts.role === 'leader'
+    )
+    t.ok(Math.abs(measures['new leader'].value - tracedMs) < 0.1, `seed ${seed}`)
+  }
+})
+
+t.test('a change of an object is measured to its write, and failed calls are those of the probe', async t => {
+  const { report, measures, msUntil } = await run(example('dead-node'))
+  const isUnknown = ({ object }) =>
+    object?.kind === 'Node' && object.status.conditions.some(({ status }) => status === 'Unknown')
+  t.ok(Math.abs(measures['node not ready'].value - msUntil(isUnknown)) < 0.1)
+  t.equal(measures['failed calls'].value, report.probes[0].calls - report.probes[0].answered)
+  t.ok(measures['first failed call'].value < measures['node not ready'].value)
+  t.ok(measures['calls succeed again'].value < measures['node not ready'].value + 2_000)
+})
+
+t.test('a run gives the same measures with and without a trace, so the playground opens that very run', async t => {
+  const [{ source, assignments }] = read(example('elections')).variants
+  const { report } = await run(example('elections'), 7)
+  t.strictSame(runSeed(7, { source, assignments }).measures, report.measures)
+})
+
+t.test('writes are counted from the named step, and a timeout leaves the later measures without a value', async t => {
+  const apply = value => `apply: { apiVersion: v1, kind: ConfigMap, metadata: { name: c }, data: { is: ${value} } }`
+  const { measures } = await run(`cluster: { nodes: 0, stores: 1 }
+steps:
+  - { ${apply('a')} }
+  - wait: 1s
+  - { name: second, ${apply('b')} }
+  - { ${apply('c')} }
+  - wait: 1s
+  - { count: { writes: cm/c }, since: second, measure: writes }
+  - { count: { get: cm, where: { data.is: c } }, measure: objects }
+  - { wait: { get: cm/c }, since: second, measure: exists }
+  - { wait: { get: cm/other }, within: 2s, since: second, measure: never }
+  - { count: { get: cm }, measure: later }`)
+  t.hasStrict(measures, {
+    writes: { value: 2 },
+    objects: { value: 1 },
+    exists: { value: 0, heldBefore: true },
+    never: { value: null, outcome: 'failed' },
+    later: { value: null, outcome: 'skipped' }
+  })
+})
+
+t.test('with the flags of leader election, a standby takes over only at one of its attempts', async t => {
+  const valuesMs = []
+  for (const seed of [1, 2, 3, 4])
+    valuesMs.push((await run(example('scheduler-takeover'), seed)).measures['new leader'].value)
+  t.ok(
+    valuesMs.some(ms => ms > 5_500),
+    `${valuesMs}`
+  )
+  t.ok(valuesMs.every(ms => ms > 3_000 && ms < 13_900))
+})
+
+t.test('the fan-out of a write is marked as depending on work, and a timeout is not', async t => {
+  t.hasStrict((await run(example('fan-out'))).measures['last watcher'], { outcome: 'measured', dependsOnWork: true })
+  t.equal((await run(example('scheduler-takeover'))).measures['new leader'].dependsOnWork, undefined)
+})
