@@ -69,7 +69,9 @@ export const podWarnings = (unaffected: readonly PodInfo[], reason: string): str
 function externalPodWarnings({ fault }: ResolvedFault, { pods }: FaultTopology): string[] {
   const externalPods = pods.filter(({ isForeign }) => isForeign === true)
   if (externalPods.length === 0 || fault.pick !== undefined) return []
-  const terms = fault.targets.map(parseTarget).flatMap(target => (target.of === 'pods' ? target.pods : []))
+  const terms = fault.targets
+    .map(text => parseTarget(text))
+    .flatMap(target => (target.of === 'pods' ? target.pods : []))
   const matched = externalPods.filter(pod => terms.some(term => matchesPodTerm(term, pod)))
   return podWarnings(matched, 'run outside this process')
 }

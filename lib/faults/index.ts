@@ -45,6 +45,7 @@ export { readFault } from './read-fault.js'
 export { isUnknownName } from './targets/components.js'
 export { targetNamesOf } from './targets/external-nodes.js'
 export { resolveTargets, topologyQueryFor } from './targets/resolve.js'
+export { isLabelTarget, splitRole, tryParseTarget } from './targets/syntax.js'
 export {
   type ComponentInfo,
   type FaultTopology,

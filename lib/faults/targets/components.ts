@@ -7,7 +7,7 @@ import { FaultError, NoLeaderError } from '../fault.js'
 import type { ComponentTarget } from '../fault-kind-definition.js'
 import { formatNames } from '../message-formatting.js'
 import { formatSuggestions } from './name-suggestions.js'
-import { isGlob } from './syntax.js'
+import { isGlob, splitRole } from './syntax.js'
 import type { ComponentInfo, FaultTopology } from './topology.js'
 
 export interface ComponentSearch {
@@ -84,9 +84,7 @@ function resolveName(name: string, topology: FaultTopology, search: ComponentSea
   if (isGlob(name)) return resolveGlob(name, topology, search)
   const legacy = resolveLegacyThread(name, topology, search)
   if (legacy.length > 0) return legacy
-  const [roleName = '', qualifier, ...more] = (name === 'leader' || name === 'follower' ? `store:${name}` : name).split(
-    ':'
-  )
+  const [roleName = '', qualifier, ...more] = splitRole(name)
   const withRole = (role: string): ComponentInfo[] => topology.parts.filter(component => component.role === role)
   const all = withRole(roleName).length > 0 ? withRole(roleName) : withRole(roleName.replace(/^kube-/, ''))
   if (all.length === 0 || more.length > 0 || !['leader', 'follower', undefined].includes(qualifier))

@@ -14,7 +14,7 @@ export type ExternalNodeSupport = Pick<FaultKind, 'supportsExternalNodes'>
 
 /** Returns the names in a fault's targets, excluding pods. */
 export const targetNamesOf = ({ targets }: Pick<FaultBase, 'targets'>): string[] =>
-  targets.map(parseTarget).flatMap(target => (target.of === 'parts' ? target.names : []))
+  targets.map(text => parseTarget(text)).flatMap(target => (target.of === 'parts' ? target.names : []))
 
 /**
  * Adds the external nodes that the fault names to the topology's machines. Throws a `FaultError` if the fault cannot

@@ -417,7 +417,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     types: of('kubernetes', 'scheduler controllers')
   },
   'lib/observability/history/why': {
-    imports: ['lib/runtime/std', ...of('kubernetes', 'names object')],
+    imports: ['lib/runtime/std', ...of('kubernetes', 'names object'), 'lib/faults'],
     types: of('runtime', 'trace actor')
   },
   'lib/observability/history/compare': {

@@ -2,16 +2,11 @@
 // here gives up soon, and then finds nothing.
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { tryParseTarget } from '../../../faults/index.js'
 import type { CustomResourceDefinition } from '../../../kubernetes/kinds/index.js'
 import { type KindNames, names } from '../../../kubernetes/names/index.js'
 import { type ApiObject, formatHistoryKind } from '../../../kubernetes/object/index.js'
-import {
-  isLabelTarget,
-  parseKindAndName,
-  parseObjectName,
-  parsePodTarget,
-  type Question
-} from '../../../observability/history/why/index.js'
+import { parseKindAndName, parseObjectName, type Question } from '../../../observability/history/why/index.js'
 import { matchesGlob } from '../../../runtime/std/index.js'
 import type { ClusterActors } from '../read-only-cluster-views.js'
 import { callApi } from '../root-api-client.js'
@@ -76,12 +71,15 @@ async function findMatches(cluster: ClusterActors, target: string, namespace: st
     const isInZone = ({ metadata }: ApiObject) => matchesGlob(target, `zone/${metadata.labels?.[zoneLabel]}`)
     return nodes.filter(isInZone).map(({ metadata }) => metadata.name ?? '')
   }
-  const pods = parsePodTarget(target, namespace)
-  if (pods !== undefined) {
-    const selector = isLabelTarget(target) ? 'labelSelector=' : 'fieldSelector=metadata.name='
-    const path = `/api/v1/namespaces/${encodeURIComponent(pods.namespace)}/pods`
-    const items = await list(cluster, `${path}?${selector}${encodeURIComponent(pods.rest)}`)
-    return items.map(({ metadata }) => `Pod/${pods.namespace}/${metadata.name}`)
+  const parsed = tryParseTarget(target, namespace)
+  const pod = parsed?.of === 'pods' && parsed.pods.length === 1 ? parsed.pods[0] : undefined
+  if (pod !== undefined) {
+    const query =
+      'name' in pod
+        ? `fieldSelector=metadata.name=${encodeURIComponent(pod.name)}`
+        : `labelSelector=${encodeURIComponent(pod.selector)}`
+    const items = await list(cluster, `/api/v1/namespaces/${encodeURIComponent(pod.namespace)}/pods?${query}`)
+    return items.map(({ metadata }) => `Pod/${pod.namespace}/${metadata.name}`)
   }
   const words = parseKindAndName(target)
   const kind = words && (await findKind(cluster, candidate => isSpelledAs(candidate, words.kind.toLowerCase())))

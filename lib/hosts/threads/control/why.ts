@@ -9,8 +9,8 @@ import {
   type ComponentState,
   type EffectsAnswer,
   History,
-  isLabelTarget,
   type Question,
+  selectsByLabel,
   type WhyAnswer
 } from '../../../observability/history/why/index.js'
 import { HistoryReader } from '../../../runtime/threads/index.js'
@@ -47,7 +47,7 @@ async function ask<Answer>(cluster: StatusSource, params: Question, answer: Answ
   const options = { components, nowMs, present, cachesOf: present.cachesOf }
   let result = answer(history, question, options)
   const matches =
-    result.ok && !isLabelTarget(question.target) ? undefined : await findExistingTargets(cluster, question)
+    result.ok && !selectsByLabel(question.target) ? undefined : await findExistingTargets(cluster, question)
   if (matches !== undefined) result = answer(history, question, { ...options, matches })
   // Each pass finds out what else matters, so that a thousand kubelets need not be asked.
   for (let pass = 0; pass < passesMax && (await present.fetchMissing()); pass++)

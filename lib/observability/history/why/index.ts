@@ -15,5 +15,5 @@ export { type Answerer, answerQuestion, type Question, type WhyAnswer } from './
 export { type ChainRecord, causeRevisionsOf, stepsLeadingTo } from './records.js'
 export { authorOf, describeChange, toSentence } from './sentences.js'
 export { findSubject, parseKindAndName } from './subject.js'
-export { isLabelTarget, parsePodTarget } from './targets.js'
+export { selectsByLabel } from './targets.js'
 export { formatExplanation, shortChainOf, shortWaitsOf } from './text.js'

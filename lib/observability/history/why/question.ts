@@ -8,7 +8,7 @@ import type { History } from './history.js'
 import { changesToExplain } from './importance.js'
 import { describeObject } from './names.js'
 import { findSubject } from './subject.js'
-import { findTargets, isLabelTarget } from './targets.js'
+import { findTargets, selectsByLabel } from './targets.js'
 import { formatExplanation, formatTimeOfDay } from './text.js'
 
 export interface Question {
@@ -108,7 +108,7 @@ export function findMatch(history: History, question: Question, options: Questio
   const found = subject.ok ? [] : (options.matches ?? findTargets({ history, ...options }, target, namespace))
   const name = subject.ok ? subject.object : mostAffected(history, found)
   if (name === undefined)
-    return failure(subject.ok || isLabelTarget(target) ? `nothing matches ${target}` : subject.error)
+    return failure(subject.ok || selectsByLabel(target) ? `nothing matches ${target}` : subject.error)
   const shownName = isObject(name) ? describeObject(name, '') : name
   const notes = found.length > 1 ? [`${target} has ${found.length} matches. This answer is about ${shownName}.`] : []
   return { ok: true, name, isObject: subject.ok || isObject(name), notes }

@@ -1,5 +1,6 @@
 // Finds what a user means by a target of `kabuki chaos`. docs/reference/faults.md lists the forms.
 
+import { isLabelTarget, splitRole, tryParseTarget } from '../../../faults/index.js'
 import { dnsActor } from '../../../kubernetes/names/index.js'
 import { matchesGlob } from '../../../runtime/std/index.js'
 import type { ComponentState } from './components.js'
@@ -12,36 +13,24 @@ export interface TargetSource {
 }
 
 const runtimes = ['containers', 'runc']
-const podPrefix = /^pods?\//
-const namespacePrefix = /^([a-z0-9][-a-z0-9]*)\/(.*)$/s
-
-/** Splits a target such as `pod/shop/app=web`. The rest is a name, a glob or a label selector. */
-export function parsePodTarget(
-  text: string,
-  defaultNamespace: string
-): { namespace: string; rest: string } | undefined {
-  if (!podPrefix.test(text)) return undefined
-  const path = text.replace(podPrefix, '')
-  const [, namespace = defaultNamespace, rest = path] = namespacePrefix.exec(path) ?? []
-  return { namespace, rest }
-}
 
 /** Returns whether a target selects by labels, which the record does not have. */
-export const isLabelTarget = (text: string): boolean =>
-  text.startsWith('zone/') || (podPrefix.test(text) && /[=!(]/.test(text))
+export const selectsByLabel = (text: string): boolean => text.startsWith('zone/') || isLabelTarget(text)
 
 /** Returns the machines, the addresses of the actors, or the pods that match. */
 export function findTargets(source: TargetSource, text: string, namespace: string): string[] {
-  const terms = isLabelTarget(text) && podPrefix.test(text) ? [text] : text.split(',')
-  const found = terms.flatMap(term => {
-    if (isLabelTarget(term)) return targetsOfLastFault(source.history, term)
-    const pods = parsePodTarget(term, namespace)
-    if (pods === undefined) return findComponents(source, term)
-    const pattern = `Pod/${pods.namespace}/${pods.rest}`
-    return [...source.history.objects()].filter(object => matchesGlob(pattern, object))
-  })
+  const { history } = source
+  const target = tryParseTarget(text, namespace)
+  if (target === undefined) return []
+  const found =
+    target.of === 'pods'
+      ? target.pods.flatMap(pod => ('name' in pod ? findPods(history, pod) : targetsOfLastFault(history, text)))
+      : target.names.flatMap(name => findComponents(source, name))
   return [...new Set(found)]
 }
+
+const findPods = (history: History, { namespace, name }: { namespace: string; name: string }): string[] =>
+  [...history.objects()].filter(object => matchesGlob(`Pod/${namespace}/${name}`, object))
 
 /** Returns what a selector matched when it was last the target of a fault. */
 function targetsOfLastFault({ faults }: History, selector: string): readonly string[] {
@@ -53,14 +42,14 @@ function targetsOfLastFault({ faults }: History, selector: string): readonly str
   return pods ?? (peer === undefined ? targets : [machine as string])
 }
 
-function findComponents({ history, components }: TargetSource, term: string): string[] {
-  const name = term.replace(/^nodes?\//, '').replace(/(?<=\/(scheduler|controller-manager))_[\w-]+$/, '')
+function findComponents({ history, components }: TargetSource, name: string): readonly string[] {
+  if (selectsByLabel(name)) return targetsOfLastFault(history, name)
   const stopped = history.faults.all.filter(({ effect }) => effect === 'down' || effect === 'paused')
-  const faulted = stopped.flatMap(({ targets }) => [...targets]).filter(target => !podPrefix.test(target))
+  const faulted = stopped.flatMap(({ targets }) => [...targets]).filter(target => tryParseTarget(target)?.of !== 'pods')
   const known = [...components.map(({ address }) => address), ...faulted]
   const machines = known.map(machineOf).filter(machine => machine !== 'root' && matchesGlob(name, machine))
   if (machines.length > 0) return machines
-  const [role = '', qualifier] = (name === 'follower' ? 'store:follower' : name).split(':')
+  const [role = '', qualifier] = splitRole(name)
   const roles = [role, role.replace(/^kube-/, '')]
   if (qualifier === 'follower')
     return components.filter(({ actor, isLeader }) => roles.includes(actor) && !isLeader).map(({ address }) => address)
