@@ -1,5 +1,5 @@
-// Runs the table of fault test cases on the threaded runtime. test/unit/faults/fault-table-simulated.slow.long.test.ts runs the same
-// table in the simulator.
+// Runs the table of fault test cases on the threaded runtime. test/unit/faults/fault-table-simulated.slow.long.test.ts
+// runs the same table in the simulator.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'

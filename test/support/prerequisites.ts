@@ -1,7 +1,7 @@
 // Values for tap's `skip` option, for tests that need something that not every operating system has.
 //
-// A reason that starts with "this host cannot" is expected, so it does not fail a run in CI (test/support/runner). None of
-// these skips a test on Linux.
+// A reason that starts with "this host cannot" is expected, so it does not fail a run in CI (test/support/runner). None
+// of these skips a test on Linux.
 
 const onWindows = (what: string): string | false => process.platform === 'win32' && `this host cannot ${what}`
 

@@ -41,7 +41,9 @@ export class Report {
     this.#missingPrerequisites.add(reason)
   }
 
-  /** Prints the summary, and returns whether the run has passed. `.ci/run` and test/support/release/results.ts read it. */
+  /**
+   * Prints the summary, and returns whether the run has passed. `.ci/run` and test/support/release/results.ts read it.
+   */
   finish(): boolean {
     const missing = [...this.#missingPrerequisites]
     const allowed = missing.filter(maySkip).map(reason => `- ${reason}`)

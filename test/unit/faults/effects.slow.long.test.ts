@@ -1,5 +1,5 @@
-// Checks the effect of every fault on pods in the simulator. test/e2e/fault-effects.long.test.ts does so for the runtimes on
-// threads.
+// Checks the effect of every fault on pods in the simulator. test/e2e/fault-effects.long.test.ts does so for the
+// runtimes on threads.
 
 import t from 'tap'
 import { catalogue } from '../../../lib/faults/index.js'

@@ -1,5 +1,5 @@
-// Tests how long `cluster.check()` lets the cluster react. e2e/settled-and-reset.slow.long.test.ts tests the effect on a real
-// cluster.
+// Tests how long `cluster.check()` lets the cluster react. e2e/settled-and-reset.slow.long.test.ts tests the effect on
+// a real cluster.
 
 import t from 'tap'
 import { type CheckOptions, checkCluster } from '../../../lib/testing/check-guarantees.js'

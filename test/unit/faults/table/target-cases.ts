@@ -95,8 +95,8 @@ export const neededMembers = storeTargets(true)
 export const members = storeTargets(false)
 
 /**
- * The components that have a graceful stop. test/simulation/graceful-stop.test.ts covers the API server, which the checks
- * here need.
+ * The components that have a graceful stop. test/simulation/graceful-stop.test.ts covers the API server, which the
+ * checks here need.
  */
 export const stoppable: TargetCases = {
   'a kubelet': () => targeting('worker-2/kubelet', ['worker-2'], ['worker-3']),

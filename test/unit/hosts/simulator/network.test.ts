@@ -1,4 +1,5 @@
-// Runs the network cases in the simulator. test/e2e/network-cases.slow.long.test.ts expects the same results on threads.
+// Runs the network cases in the simulator. test/e2e/network-cases.slow.long.test.ts expects the same results on
+// threads.
 
 import t from 'tap'
 import { SimulatedHost } from '../../../../lib/hosts/simulator/experiment/index.js'

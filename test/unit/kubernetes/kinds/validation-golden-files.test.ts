@@ -1,6 +1,6 @@
-// Golden tests for the defaults, validation errors and warnings of each kind. Each file in test/unit/kubernetes/kinds/rules
-// has a valid base object and variations of it, with upstream's messages for each. `KABUKI_RECORD=1` rewrites the files
-// with the current results, so review the diff afterwards.
+// Golden tests for the defaults, validation errors and warnings of each kind. Each file in
+// test/unit/kubernetes/kinds/rules has a valid base object and variations of it, with upstream's messages for each.
+// `KABUKI_RECORD=1` rewrites the files with the current results, so review the diff afterwards.
 //
 // The files use these commands:
 // - `base {…}` sets the base object. In later changes, null removes a field.

@@ -1,5 +1,5 @@
-// Checks that every scenario in test/unit/store/raft/scenarios produces its recorded output. Set `KABUKI_RECORD=1` to record
-// the current output, and then review the diff.
+// Checks that every scenario in test/unit/store/raft/scenarios produces its recorded output. Set `KABUKI_RECORD=1` to
+// record the current output, and then review the diff.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
