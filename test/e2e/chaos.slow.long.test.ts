@@ -116,6 +116,19 @@ t.test(
   }
 )
 
+t.test('a bound has no verdict if the faults fell between the calls of its probe', { timeout: timeoutMs }, async t => {
+  const cluster = await TestCluster.up({ args: ['--nodes', '1', '--stores', '1'] })
+  t.teardown(() => cluster.end())
+  await cluster.kubectlOk('create', 'deployment', 'web', '--image=nginx')
+  await cluster.kubectlOk('expose', 'deployment', 'web', '--port=80')
+  await cluster.kubectlOk('rollout', 'status', 'deployment/web')
+  const probe = '--probe={ call: service/web, every: 5s, answered: { atLeast: 10% } }'
+  const flags = ['--no-check', '--for=6s', '--faults=kill-pod', '--seed=1', '-o', 'json']
+  const { code, stdout } = await cluster.kabuki('chaos', 'run', probe, ...flags)
+  t.equal(code, 2)
+  t.match(JSON.parse(stdout).undecided, /^no verdict: service\/web answers at least 10%: /)
+})
+
 t.test(
   'an interrupted chaos run heals its faults and deletes its namespace',
   { timeout: 120_000, skip: skipUnlessLong },

@@ -7,6 +7,7 @@ import { violationFindings } from '../../findings/index.js'
 import {
   checkProbeBounds,
   describeUnhealthyPods,
+  doubtsAboutBounds,
   ExperimentApiClient,
   type ExperimentHost,
   ExperimentProber,
@@ -69,6 +70,8 @@ export class LiveRun {
   workloadCount = 0
   #findDisturbance: FindDisturbance = async () => undefined
   #disturbance: string | undefined
+  /** The first bound of a probe whose result could be another for a real client, with the reason. */
+  #undecidedBound: string | undefined
   rounds = 0
   #startedMs = performance.now()
   #injectedMs = 0 // The time spent injecting faults in earlier rounds.
@@ -122,6 +125,7 @@ export class LiveRun {
     if (this.#disturbance !== undefined) return `${this.#disturbance}, which can explain a failed check`
     if (this.probers.some(({ stats }) => stats.report().calls < callsMin))
       return 'a probe made only one call, so raise --for or lower `every`'
+    if (this.#undecidedBound !== undefined) return this.#undecidedBound
     if (attempted.length === 0) return 'no fault was injected, so raise --for'
     if (attempted.length === ineffective.length) return 'no fault had an effect, so raise --for or change --faults'
     if (isChecked && this.stats.counts().acknowledged === 0) return 'no write succeeded, so raise --for'
@@ -155,8 +159,11 @@ export class LiveRun {
     const report = stats.report()
     const calm = await withoutDisturbedOutages(report, this.#startedMs, this.#findDisturbance)
     const certain = calm.share < 1 ? checkProbeBounds({ ...probe, latencyMs: [] }, 0, calm) : []
+    const doubts = doubtsAboutBounds(probe, report)
     for (const [index, { name, detail, result }] of checkProbeBounds(probe, 0, report).entries()) {
-      if (result !== 'failed') continue
+      const doubt = doubts[index]?.[0]
+      if (doubt !== undefined) this.#undecidedBound ??= `${name}: ${doubt}`
+      if (doubt !== undefined || result !== 'failed') continue
       if (certain[index]?.result === 'failed') this.violations.push({ guarantee: name, excerpt: detail })
       else await this.#addTimeout({ guarantee: name, excerpt: detail }, this.#startedMs)
     }
