@@ -4,7 +4,7 @@ import { createReadStream, existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { Readable } from 'node:stream'
 import { writePrivateOutput } from '../../lib/runtime/platform/index.js'
-import { detectEncoding, formatCount } from '../../lib/runtime/std/index.js'
+import { encodingOf, formatCount } from '../../lib/runtime/std/index.js'
 import {
   buildStoreCheckInput,
   checkHistory,
@@ -80,7 +80,7 @@ async function readHistory(file: string): Promise<DecodedHistory | string> {
 async function* decodeText(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   let decoder: InstanceType<typeof TextDecoder> | undefined
   for await (const chunk of chunks) {
-    decoder ??= new TextDecoder(detectEncoding(chunk))
+    decoder ??= new TextDecoder(encodingOf(chunk))
     yield decoder.decode(chunk, { stream: true })
   }
   yield decoder?.decode() ?? ''

@@ -7,8 +7,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { build, type Metafile, type Plugin } from 'esbuild'
 import { justBashPrograms } from '../../lib/containers/shell/node/programs/just-bash-programs.js'
+import * as asn1 from '../../lib/runtime/asn1/index.js'
 
 interface Library {
+  /** The name of a package, or the path of one of our modules from the checkout. */
   readonly name: string
   /** The output path, relative to `dist/bundle`. */
   readonly file: string
@@ -19,6 +21,9 @@ interface Library {
   readonly isLazy?: true
 }
 
+/** This module joins the ASN.1 packages, which share their schemas and so must be in one file. */
+const asn1Module = './lib/runtime/asn1/index.js'
+
 const modules: readonly Library[] = [{ name: 'just-bash', file: 'libraries/just-bash.js' }]
 // These libraries are CommonJS. Piscina expects its worker script in the same folder as its own bundle.
 const commonJs: readonly Library[] = [
@@ -27,6 +32,10 @@ const commonJs: readonly Library[] = [
   { name: 're2js', file: 'libraries/commonjs/re2js.js', isLazy: true },
   { name: 'acorn', file: 'libraries/commonjs/acorn.js', isLazy: true },
   { name: 'sucrase', file: 'libraries/commonjs/sucrase.js', isLazy: true },
+  { name: asn1Module, file: 'libraries/commonjs/asn1.js', isLazy: true },
+  { name: 'tar-stream', file: 'libraries/commonjs/tar-stream.js', isLazy: true },
+  { name: 'diff', file: 'libraries/commonjs/diff.js', isLazy: true },
+  { name: 'csv-parse/sync', file: 'libraries/commonjs/csv-parse.js', isLazy: true },
   { name: 'ws', file: 'libraries/commonjs/ws.js' }
 ]
 const libraries = [...modules, ...commonJs]
@@ -82,6 +91,7 @@ export const externalLibrariesPlugin: Plugin = {
       if (library?.isLazy) return { path, namespace: 'late' }
       return library === undefined ? undefined : { path: `./${library.file}`, external: true }
     })
+    onResolve({ filter: /\/runtime\/asn1\/index\.js$/ }, () => ({ path: asn1Module, namespace: 'late' }))
     onResolve({ filter: /^\.\/libraries\//, namespace: 'late' }, ({ path }) => ({ path, external: true }))
     onLoad({ filter: /./, namespace: 'late' }, async ({ path }) => {
       const library = libraries.find(({ name }) => name === path)
@@ -116,8 +126,10 @@ const withoutUnusedCommands: Plugin = {
 }
 
 /** Returns the named exports of a library. */
-const exportNamesOf = async (library: string): Promise<readonly string[]> =>
-  Object.keys(await import(library)).filter(key => !['default', 'module.exports', '__esModule'].includes(key))
+async function exportNamesOf(library: string): Promise<readonly string[]> {
+  const exported = library === asn1Module ? asn1 : await import(library)
+  return Object.keys(exported).filter(key => !['default', 'module.exports', '__esModule'].includes(key))
+}
 
 /** Writes the library bundles below `outdir`. Returns their metafiles, from which the licenses are collected. */
 export async function bundleLibraries(

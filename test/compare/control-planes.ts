@@ -9,7 +9,7 @@ import { delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { claimFreePort, freePort } from '../../lib/hosts/threads/free-port.js'
-import { makeAuthority, makeLeaf } from '../../lib/io/crypto/node/x509/generate-keys-and-certificates.js'
+import { makeAuthority, makeLeaf } from '../../lib/io/crypto/node/x509/index.js'
 import { onBoth, type Pair, Server } from './api-server-client.js'
 import { version } from './version.js'
 

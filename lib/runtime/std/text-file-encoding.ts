@@ -1,5 +1,7 @@
 // Decodes text files saved by an editor. They are UTF-8, or UTF-16 with a byte order mark, as is common on Windows.
 
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js'
+
 /** The decoder is shared, because creating one takes longer than decoding a short text. */
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
@@ -18,15 +20,9 @@ export function decodeTextStrictly(encoding: string, bytes: Uint8Array): string 
   }
 }
 
-/** Detects the encoding from the byte order mark in the first two bytes. The default is UTF-8. */
-export const detectEncoding = ([first, second]: Uint8Array): string =>
-  first === 0xff && second === 0xfe ? 'utf-16le' : first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
+/** Returns the encoding that the byte order mark names. Without a mark, a file is UTF-8. */
+export const encodingOf = (bytes: Uint8Array): string => getBOMEncoding(bytes) ?? 'utf-8'
 
-/**
- * Decodes a text file and removes any byte order mark. Throws an error that names the first line that cannot be
- * decoded.
- */
-export function decodeTextFile(bytes: Uint8Array): string {
-  const text = decodeTextStrictly(detectEncoding(bytes), bytes)
-  return text.startsWith('\ufeff') ? text.slice(1) : text
-}
+/** Removes any byte order mark. Throws an error that names the first line that cannot be decoded. */
+export const decodeTextFile = (bytes: Uint8Array): string =>
+  decodeTextStrictly(encodingOf(bytes), bytes).replace(/^\ufeff/, '')

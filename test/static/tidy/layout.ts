@@ -84,7 +84,7 @@ const nodeImplementations: Record<string, Folder> = {
   'lib/io/network': { imports: [...base, 'lib/runtime/threads', 'lib/io/sockets'], node: true },
   'lib/io/api-transport/node': { imports: ['lib/runtime/std'], node: true },
   'lib/io/namespace/node': { imports: [], node: true },
-  'lib/io/crypto/node/x509': { imports: [...base, 'lib/io/crypto'], node: true },
+  'lib/io/crypto/node/x509': { imports: [...base, 'lib/runtime/asn1', 'lib/io/crypto'], node: true },
   ...nodePort('control'),
   ...nodePort('crypto', 'crypto/node/x509', ['@noble/ciphers']),
   ...nodePort('disk'),
@@ -117,9 +117,13 @@ const state = of('store', 'storage mvcc member')
 
 /** The folders, from the bottom up. Each may import only folders that come before it in this table. */
 export const layout: Readonly<Record<string, Folder>> = {
-  'lib/runtime/std': { imports: [], packages: ['@noble/hashes'] },
+  'lib/runtime/std': { imports: [], packages: ['@exodus/bytes', '@noble/hashes', '@peculiar/utils', 'word-wrap'] },
+  'lib/runtime/asn1': {
+    imports: [],
+    packages: ['@peculiar/asn1-csr', '@peculiar/asn1-rsa', '@peculiar/asn1-schema', '@peculiar/asn1-x509', 'asn1js']
+  },
   'lib/runtime/pool': { imports: [], node: true },
-  [platformLayer]: { imports: ['lib/runtime/std'], node: true },
+  [platformLayer]: { imports: ['lib/runtime/std'], packages: ['open', 'shlex'], node: true },
   'lib/runtime/trace': { imports: ['lib/runtime/std'] },
   'lib/runtime/actor': { imports: ['lib/runtime/std'], types: ['lib/runtime/trace'] },
   'lib/runtime/supervisor': { imports: base },
@@ -160,7 +164,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/kubernetes/exec': { imports: ['lib/kubernetes/object'] },
   'lib/kubernetes/usage': { imports: ['lib/kubernetes/object'] },
   'lib/kubernetes/kinds': {
-    imports: ['lib/runtime/std', ...of('kubernetes', 'feature-gates names object usage cel')],
+    imports: [...of('runtime', 'std asn1'), ...of('kubernetes', 'feature-gates names object usage cel')],
     packages: ['re2js']
   },
   'lib/kubernetes/aspects': {
@@ -292,7 +296,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('io', 'network namespace/node'),
       ...of('containers', 'registry registry/node image-store')
     ],
-    packages: ['fzstd'],
+    packages: ['fzstd', 'tar-stream'],
     node: true
   },
   'lib/containers/shell': { imports: ports, types: ['lib/kubernetes/kubelet'] },
@@ -317,7 +321,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/containers/shell/node': {
     imports: [...realPorts, 'lib/kubernetes/network', ...of('containers', 'shell filesystem')],
     types: ['lib/kubernetes/kubelet'],
-    packages: ['just-bash', 're2js'],
+    packages: ['diff', 'just-bash', 're2js', 'text-table'],
     parts: ['system', 'client-stdin', 'terminal', 'programs', 'language'],
     partsShareTypes: true,
     node: true
@@ -329,7 +333,8 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/containers/images': {
     imports: [...component, ...of('containers', 'registry shell host-program')],
-    types: ['lib/kubernetes/kubelet', 'lib/kubernetes/topology']
+    types: ['lib/kubernetes/kubelet', 'lib/kubernetes/topology'],
+    packages: ['d3-dsv']
   },
   'lib/containers/runtime': { imports: [...component, 'lib/containers/registry'], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/runtime/node': { imports: [...realPorts, ...of('containers', 'runtime directories')], node: true },
@@ -369,6 +374,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/containers/runc/cgroups': {
     imports: ['lib/containers/directories'],
     types: ['lib/kubernetes/kubelet'],
+    packages: ['shlex'],
     node: true
   },
   'lib/containers/runc': {
@@ -384,12 +390,14 @@ export const layout: Readonly<Record<string, Folder>> = {
       )
     ],
     types: ['lib/kubernetes/kubelet'],
+    packages: ['shlex'],
     node: true
   },
 
   'lib/faults': {
     imports: [...base, ...of('kubernetes', 'names object')],
-    types: ['lib/runtime/trace', ...of('kubernetes', 'apiserver kubelet')]
+    types: ['lib/runtime/trace', ...of('kubernetes', 'apiserver kubelet')],
+    packages: ['fastest-levenshtein', 'shlex']
   },
   'lib/faults/sim': {
     imports: [
@@ -473,7 +481,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     ],
     types: ['lib/io/sockets', 'lib/kubernetes/kubelet']
   },
-  'lib/tools/chaos/clients': { imports: ['lib/runtime/actor'], types: ['lib/io/http'] },
+  'lib/tools/chaos/clients': { imports: ['lib/runtime/actor'], types: ['lib/io/http'], packages: ['shlex'] },
   'lib/tools/chaos/diagnosis': {
     imports: [
       'lib/kubernetes/container-environment',
@@ -796,6 +804,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/tools/manifests/node'
     ],
     types: of('kubernetes', 'apiserver kinds'),
+    packages: ['shlex', 'tar-stream'],
     node: true
   },
   'lib/testing/explore/analysis': {
@@ -867,14 +876,14 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/tools/findings/node'
     ],
     types: ['lib/store/member', 'lib/kubernetes/proxy'],
-    packages: ['commander'],
+    packages: ['commander', 'csv-parse', 'text-table'],
     node: true
   },
   build: {
     imports: [
       'lib/containers/shell/node',
       'lib/io/resources/node',
-      ...of('runtime', 'protobuf threads'),
+      ...of('runtime', 'asn1 protobuf threads'),
       ...api,
       ...of('kubernetes', 'openapi controllers'),
       'lib/faults',

@@ -1,7 +1,7 @@
 // The agnhost subcommands that call the API, using the credentials in /var/run/secrets/kubernetes.io/serviceaccount.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { decodeBase64Url, encodeBase64, sha256 } from '../../../runtime/std/index.js'
+import { decodeBase64Url, encodeBase64, formatPem, sha256 } from '../../../runtime/std/index.js'
 import { GoFlags } from '../go-flags.js'
 import type { ProgramContext, ProgramHandlers } from '../stand-in-program-interface.js'
 import { exitOnTermination } from '../web/http-server.js'
@@ -117,6 +117,6 @@ const p256KeyPrefix = [
 ]
 
 function pemOf({ x = '', y = '' }: Key): string {
-  const der = String.fromCharCode(...p256KeyPrefix, ...decodeBase64Url(x), ...decodeBase64Url(y))
-  return `-----BEGIN PUBLIC KEY-----\n${btoa(der).replace(/.{64}/g, '$&\n')}\n-----END PUBLIC KEY-----\n`
+  const bytes = Uint8Array.of(...p256KeyPrefix, ...decodeBase64Url(x), ...decodeBase64Url(y))
+  return formatPem({ type: 'PUBLIC KEY', bytes })
 }

@@ -1,10 +1,11 @@
 // Validates the certificate that a signer issues for a PodCertificateRequest. As in upstream, most errors skip the
 // remaining checks.
 
+import { encodeDer } from '../../../runtime/asn1/index.js'
 import { decodeBase64, equalBytes, readPem } from '../../../runtime/std/index.js'
 import { byteLength, type FieldError, parseTime } from '../../object/index.js'
 import { FieldValidator } from '../field-validator.js'
-import { requestedKey } from './pkcs10.js'
+import { requestInfoOf } from './pkcs10.js'
 import type { PodCertificateRequest } from './pod-certificate-request.js'
 import { lifetimeSecondsMin } from './signer-validation.js'
 import { type ParsedCertificate, parseCertificate } from './x509.js'
@@ -31,8 +32,8 @@ function checkChain(validator: FieldValidator, request: PodCertificateRequest, n
   const leaf = parseCertificate(first)
   if (leaf === undefined) return reject('leaf certificate does not parse as valid X.509')
   checkNames(validator, leaf)
-  const key = requestedKey(decodeBase64(request.spec.stubPKCS10Request ?? ''))
-  if (key === undefined || !equalBytes(key.bytes, leaf.key))
+  const key = requestInfoOf(decodeBase64(request.spec.stubPKCS10Request ?? ''))?.subjectPKInfo
+  if (key === undefined || !equalBytes(encodeDer(key), leaf.key))
     return reject('leaf certificate was not issued to the requested public key')
   checkTimes(validator, request, leaf, nowMs)
   for (const block of validator.errors.length > 0 ? [] : intermediates) {

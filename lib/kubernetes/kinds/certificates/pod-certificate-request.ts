@@ -4,7 +4,8 @@
 // Checks that need cryptography, an authorizer or the current time run during admission. They cover the request's
 // signature, the permission to sign, and the issued certificate (`validateIssuedCertificate`).
 
-import { type DerValue, decodeBase64, derTags, hexOf, readDer } from '../../../runtime/std/index.js'
+import * as asn1 from '../../../runtime/asn1/index.js'
+import { decodeBase64, hexOf } from '../../../runtime/std/index.js'
 import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
@@ -22,7 +23,7 @@ import { defineKind, keepSpecAndMetadata, specAndMetadataFields, statusSubresour
 import { FieldValidator, sortedByKey } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { base64Bytes, validateImmutable } from '../validation.js'
-import { derChildren, requestedKey } from './pkcs10.js'
+import { requestInfoOf } from './pkcs10.js'
 import { checkSignerName, checkUserAnnotations, lifetimeSecondsMaxOf, lifetimeSecondsMin } from './signer-validation.js'
 
 export interface PodCertificateRequest extends ApiObject {
@@ -125,23 +126,23 @@ function validateSpec({ spec }: PodCertificateRequest): readonly FieldError[] {
       'exactly one of (stubPKCS10Request) or (pkixPublicKey, proofOfPossession) must be set'
     )
   else if (base64Bytes(stub) > stubBytesMax) validator.tooLong('stubPKCS10Request', stubBytesMax)
-  else checkKey(validator, 'stubPKCS10Request', requestedKey(decodeBase64(stub)))
+  else checkKey(validator, 'stubPKCS10Request', requestInfoOf(decodeBase64(stub))?.subjectPKInfo)
   return validator.errors
 }
 
-// Object identifiers, in hex (RFC 3279, 5480 and 8410).
-const algorithms = { rsa: '2a864886f70d010101', ecdsa: '2a8648ce3d0201', ed25519: '2b6570' }
-const curves = { p224: '2b81040021', p256: '2a8648ce3d030107', p384: '2b81040022', p521: '2b81040023' }
+// Object identifiers (RFC 3279, 5480 and 8410). Those of curves are DER in hex, as a key's parameters hold them.
+const algorithms = { rsa: '1.2.840.113549.1.1.1', ecdsa: '1.2.840.10045.2.1', ed25519: '1.3.101.112' }
+const curves = { p224: '06052b81040021', p256: '06082a8648ce3d030107', p384: '06052b81040022', p521: '06052b81040023' }
 
-function checkKey(validator: FieldValidator, name: string, key: DerValue | undefined): void {
-  const [head, body] = derChildren(key, derTags.sequence) ?? []
-  const [algorithm, curve = ''] = derChildren(head, derTags.sequence)?.map(({ content }) => hexOf(content)) ?? []
-  if (body === undefined || (algorithm === algorithms.ecdsa && !Object.values(curves).includes(curve)))
+function checkKey(validator: FieldValidator, name: string, key: asn1.SubjectPublicKeyInfo | undefined): void {
+  const { algorithm, parameters } = key?.algorithm ?? {}
+  const curve = parameters ? hexOf(new Uint8Array(parameters)) : ''
+  if (key === undefined || (algorithm === algorithms.ecdsa && !Object.values(curves).includes(curve)))
     validator.invalidWithoutValue(name, 'must be a valid PKCS#10 CSR')
   else if (curve === curves.p224)
     validator.invalid(name, 'curve P-224', 'elliptic public keys must use curve P256, P384, or P521')
   else if (algorithm === algorithms.rsa) {
-    const modulus = derChildren(readDer(body.content.subarray(1))?.[0], derTags.sequence)?.[0]?.content ?? []
+    const modulus = new Uint8Array(asn1.tryDecodeDer(key.subjectPublicKey, asn1.RSAPublicKey)?.modulus ?? [])
     const bits = 8 * (modulus.length - (modulus[0] === 0 ? 1 : 0))
     if (bits !== 3072 && bits !== 4096)
       validator.invalid(name, `${bits}-bit modulus`, 'RSA keys must have modulus size 3072 or 4096')

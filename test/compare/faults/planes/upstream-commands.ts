@@ -8,7 +8,7 @@ import { generateKeyPairSync } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Machine } from '../../../../build/emulated-machines/index.js'
-import { makeAuthority, makeLeaf } from '../../../../lib/io/crypto/node/x509/generate-keys-and-certificates.js'
+import { makeAuthority, makeLeaf } from '../../../../lib/io/crypto/node/x509/index.js'
 import type { PlaneOptions } from './plane.js'
 
 export const upstreamPrograms = [

@@ -2,35 +2,10 @@
 
 import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto'
 import t from 'tap'
-import { der, namedBitList, oid, parseValues, sequence, time } from '../../../../lib/io/crypto/node/x509/der.js'
-import { makeAuthority, makeLeaf, signCsr } from '../../../../lib/io/crypto/node/x509/generate-keys-and-certificates.js'
+import { makeAuthority, makeLeaf, signCsr } from '../../../../lib/io/crypto/node/x509/index.js'
+import { formatPem } from '../../../../lib/runtime/std/index.js'
 
 const period = { notBefore: new Date('2026-01-01T00:00:00Z'), notAfter: new Date('2051-02-03T04:05:06Z') }
-
-t.test('DER values are encoded and parsed correctly, and truncated ones are rejected', async t => {
-  const cases: readonly (readonly [Buffer, string])[] = [
-    [der(4, Buffer.alloc(2)), '04020000'],
-    [der(4, Buffer.alloc(128)).subarray(0, 4), '04818000'],
-    [der(4, Buffer.alloc(300)).subarray(0, 4), '0482012c'],
-    [oid('1.2.840.10045.4.3.2'), '06082a8648ce3d040302'],
-    [namedBitList([0]), '03020780'],
-    [namedBitList([0, 5, 6]), '03020186'],
-    [namedBitList([2, 8]), '0303072080'],
-    [time(new Date('2049-12-31T23:59:59.9Z')), `170d${Buffer.from('491231235959Z').toString('hex')}`],
-    [time(new Date('2050-01-01T00:00:00Z')), `180f${Buffer.from('20500101000000Z').toString('hex')}`]
-  ]
-  for (const [bytes, hex] of cases) t.equal(bytes.toString('hex'), hex)
-  const long = der(4, Buffer.alloc(70_000, 7))
-  t.strictSame(
-    parseValues(Buffer.concat([long, sequence()])).map(({ tag, content }) => [tag, content.length]),
-    [
-      [4, 70_000],
-      [0x30, 0]
-    ]
-  )
-  for (const truncated of ['04', '0402ff', '0480', '048201', '0485000000000100'])
-    t.throws(() => parseValues(Buffer.from(truncated, 'hex')), truncated)
-})
 
 t.test('a generated CA signs valid server and client certificates', async t => {
   const authority = makeAuthority(period)
@@ -52,6 +27,7 @@ t.test('a generated CA signs valid server and client certificates', async t => {
       host
     )
   t.notOk(certificate.checkIP('::2'))
+  t.throws(() => makeLeaf(authority, { commonName: '', organizations: [], hosts: ['š.test'] }, period), /IA5String/)
   const client = new X509Certificate(
     makeLeaf(authority, { commonName: 'me', organizations: [], hosts: [] }, period).certPem
   )
@@ -76,11 +52,14 @@ t.test('a certificate keeps the subject and alternative names of its CSR', async
   t.equal(Date.parse(certificate.validTo), 1e12)
   const body = requestPem.split('\n').slice(1, -1).join('')
   const bytes = Buffer.from(body, 'base64')
-  bytes[40] = (bytes[40] as number) ^ 1 // Corrupts the subject.
-  t.throws(() => signCsr({ ...request, requestPem: bytes.toString('base64') }), {
+  const pemOf = (der: Buffer) => formatPem({ type: 'CERTIFICATE REQUEST', bytes: der })
+  const withTrailingData = pemOf(Buffer.concat([bytes, Buffer.of(5, 0)]))
+  bytes[50] = (bytes[50] as number) ^ 1 // Corrupts the subject.
+  t.throws(() => signCsr({ ...request, requestPem: pemOf(bytes) }), {
     message: 'the request is not signed by its own key'
   })
-  for (const text of ['', 'MAA=', authority.certPem]) t.throws(() => signCsr({ ...request, requestPem: text }), text)
+  for (const text of ['', pemOf(Buffer.of(0x30, 0)), withTrailingData, authority.certPem])
+    t.throws(() => signCsr({ ...request, requestPem: text }), text)
 })
 
 /** A request for a P-384 key, made with `openssl req`. */

@@ -10,7 +10,7 @@ import {
   type PublicKey
 } from '../../../../lib/io/crypto/index.js'
 import { createCryptoPort } from '../../../../lib/io/crypto/node/port.js'
-import { makeAuthority } from '../../../../lib/io/crypto/node/x509/generate-keys-and-certificates.js'
+import { makeAuthority } from '../../../../lib/io/crypto/node/x509/index.js'
 import { storePorts } from '../../../../lib/io/simulated/index.js'
 import { type Actor, ask, type Flow, type Outcome, type Ref } from '../../../../lib/runtime/actor/index.js'
 import { World } from '../../../../lib/runtime/sim/index.js'

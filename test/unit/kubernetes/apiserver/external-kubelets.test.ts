@@ -2,27 +2,20 @@
 
 import t from 'tap'
 import {
-  contextSpecific,
-  der,
-  encodePem,
-  octetString,
-  oid,
-  sequence,
-  set,
-  tags
-} from '../../../../lib/io/crypto/node/x509/der.js'
-import {
   isPendingServingCsr,
   recordCsrSourceAddress,
   reviewServingCsr
 } from '../../../../lib/kubernetes/apiserver/real-nodes/serving-csr-approval.js'
 import { checkKubeletVersionSkew } from '../../../../lib/kubernetes/apiserver/real-nodes/version-skew.js'
 import { gatesOf } from '../../../../lib/kubernetes/feature-gates/index.js'
+import * as asn1 from '../../../../lib/runtime/asn1/index.js'
+import { formatPem } from '../../../../lib/runtime/std/index.js'
 
-const dns = (name: string): Buffer => contextSpecific(2, Buffer.from(name), true)
-const ip = (address: string): Buffer => contextSpecific(7, Buffer.from(address.split('.').map(Number)), true)
-const ipv6 = (hex: string): Buffer => contextSpecific(7, Buffer.from(hex, 'hex'), true)
-const uri = (text: string): Buffer => contextSpecific(6, Buffer.from(text), true)
+const nameWithTag = (tag: number, bytes: Buffer): Buffer => Buffer.of(tag, bytes.length, ...bytes)
+const dns = (name: string): Buffer => nameWithTag(0x82, Buffer.from(name))
+const ip = (address: string): Buffer => nameWithTag(0x87, Buffer.from(address.split('.').map(Number)))
+const ipv6 = (hex: string): Buffer => nameWithTag(0x87, Buffer.from(hex, 'hex'))
+const uri = (text: string): Buffer => nameWithTag(0x86, Buffer.from(text))
 
 interface CsrOptions {
   readonly by?: string
@@ -37,16 +30,22 @@ function request(
   hosts: readonly Buffer[],
   { by = 'far', commonNames = [`system:node:${by}`], usages = ['server auth'], extraHosts }: CsrOptions
 ): any {
-  const name = (id: string, value: string): Buffer => set(sequence(oid(id), der(tags.text, Buffer.from(value))))
-  const subject = sequence(name('2.5.4.10', 'system:nodes'), ...commonNames.map(value => name('2.5.4.3', value)))
-  const extensions = [hosts, ...(extraHosts ? [extraHosts] : [])].map(all =>
-    sequence(oid('2.5.29.17'), octetString(sequence(...all)))
-  )
-  const attributes = contextSpecific(0, sequence(oid('1.2.840.113549.1.9.14'), set(sequence(...extensions))))
-  const bytes = sequence(
-    sequence(der(tags.integer, Buffer.of(0)), subject, sequence(), attributes),
-    sequence(),
-    der(tags.bits)
+  const name = (type: string, utf8String: string) => {
+    const value = new asn1.AttributeValue({ utf8String })
+    return new asn1.RelativeDistinguishedName([new asn1.AttributeTypeAndValue({ type, value })])
+  }
+  const subject = new asn1.Name([name('2.5.4.10', 'system:nodes'), ...commonNames.map(text => name('2.5.4.3', text))])
+  const extensions = [hosts, ...(extraHosts ? [extraHosts] : [])].map(all => {
+    const extnValue = new asn1.OctetString(nameWithTag(0x30, Buffer.concat(all)))
+    return new asn1.Extension({ extnID: asn1.id_ce_subjectAltName, extnValue })
+  })
+  const values = [asn1.encodeDer(new asn1.Extensions(extensions)).buffer]
+  const attributes = new asn1.Attributes([new asn1.Attribute({ type: '1.2.840.113549.1.9.14', values })])
+  const algorithm = new asn1.AlgorithmIdentifier({ algorithm: '1.3.101.112' })
+  const subjectPKInfo = new asn1.SubjectPublicKeyInfo({ algorithm })
+  const certificationRequestInfo = new asn1.CertificationRequestInfo({ subject, subjectPKInfo, attributes })
+  const bytes = asn1.encodeDer(
+    new asn1.CertificationRequest({ certificationRequestInfo, signatureAlgorithm: algorithm })
   )
   return {
     metadata: {},
@@ -54,7 +53,7 @@ function request(
       signerName: 'kubernetes.io/kubelet-serving',
       username: `system:node:${by}`,
       usages,
-      request: btoa(encodePem('CERTIFICATE REQUEST', bytes))
+      request: btoa(formatPem({ type: 'CERTIFICATE REQUEST', bytes }))
     }
   }
 }
@@ -108,6 +107,7 @@ const requests: readonly (readonly [what: string, hosts: readonly Buffer[], verd
   ],
   ['the client auth usage is denied', [dns('far')], /^deny .*client auth/, { usages: ['server auth', 'client auth'] }],
   ['a request without names is denied', [], /^deny .*nothing else/],
+  ['a name in constructed form is denied', [nameWithTag(0xa2, nameWithTag(22, Buffer.from('far')))], /^deny/],
   ['a URI is denied', [dns('far'), uri('spiffe://far')], /^deny .*nothing else/],
   [
     'a reserved name in a second extension is denied',

@@ -15,7 +15,7 @@ const onCurve = (namedCurve: string): string => stubOf(generatePrivateKey('ec', 
 const stub = onCurve('P-256')
 const head = { apiVersion: '', kind: '', metadata: {} }
 const textOf = (errors: readonly FieldError[] = []): string => errors.map(({ message }) => message).join('\n')
-const junk = (type: string): string => formatPem({ type, base64: 'AAAA' })
+const junk = (type: string): string => formatPem({ type, bytes: new Uint8Array(3) })
 const valid = /^$/
 
 t.test('a ClusterTrustBundle must contain distinct, valid CA certificates', async t => {

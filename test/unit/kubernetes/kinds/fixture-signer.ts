@@ -1,13 +1,13 @@
 // Signs PodCertificateRequests like upstream's test signer, with an Ed25519 root and intermediate. No certificate has a
 // subject.
 
-import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto'
-import { contextSpecific, derTrue, sequence } from '../../../../lib/io/crypto/node/x509/der.js'
-import { extension, oids, signCertificate } from '../../../../lib/io/crypto/node/x509/generate-keys-and-certificates.js'
-import { requestedKey } from '../../../../lib/kubernetes/kinds/certificates/pkcs10.js'
+import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:crypto'
+import { signCertificate } from '../../../../lib/io/crypto/node/x509/certificates.js'
+import { nameExtensions } from '../../../../lib/io/crypto/node/x509/extensions.js'
+import { publicKeyInfoOf } from '../../../../lib/io/crypto/node/x509/signatures.js'
+import { requestInfoOf } from '../../../../lib/kubernetes/kinds/certificates/pkcs10.js'
 import { formatTime } from '../../../../lib/kubernetes/object/index.js'
-
-const emptyNames = { issuer: sequence(), subject: sequence() }
+import { Name, type SubjectPublicKeyInfo } from '../../../../lib/runtime/asn1/index.js'
 
 /**
  * Generates the key as text, because Node 20 can deadlock if it collects garbage while it reads the details of a
@@ -24,16 +24,9 @@ export function generatePrivateKey(type: 'ec' | 'rsa' | 'ed25519' | 'ed448', opt
 
 function authority(parent?: KeyObject) {
   const key = generatePrivateKey('ed25519')
-  const publicKey = createPublicKey(key)
   const period = { notBefore: new Date(0), notAfter: new Date('2100-01-01') }
-  const extensions = [extension(oids.constraints, sequence(derTrue), true)]
-  return {
-    key,
-    pem: signCertificate(
-      { ...emptyNames, ...period, extensions, publicKey: publicKey.export({ type: 'spki', format: 'der' }) },
-      parent ?? key
-    )
-  }
+  const content = { ...period, subject: new Name(), publicKey: publicKeyInfoOf(key), isAuthority: true, extensions: [] }
+  return { key, pem: signCertificate(content, parent ?? key) }
 }
 
 export const signerCondition = (type: string) => ({
@@ -51,13 +44,16 @@ export class Signer {
   /** Returns the status of an issued request. */
   issue(stub: string, fromMs: number, { seconds = 3600, dns = 'server', email = 'a@example.com' } = {}) {
     const untilMs = fromMs + seconds * 1000
-    const names = Object.entries({ 1: email, 2: dns, 6: 'spiffe://test/pod' }).map(([tag, name]) =>
-      contextSpecific(Number(tag), Buffer.from(name), true)
-    )
+    const names = [
+      { kind: 'email', value: email },
+      { kind: 'dns', value: dns },
+      { kind: 'uri', value: 'spiffe://test/pod' }
+    ] as const
     const content = {
-      ...emptyNames,
-      publicKey: requestedKey(Buffer.from(stub, 'base64'))?.bytes as Uint8Array,
-      extensions: [extension(oids.alternativeNames, sequence(...names), true)],
+      subject: new Name(),
+      publicKey: requestInfoOf(Buffer.from(stub, 'base64'))?.subjectPKInfo as SubjectPublicKeyInfo,
+      isAuthority: false,
+      extensions: nameExtensions(names, true),
       notBefore: new Date(fromMs),
       notAfter: new Date(untilMs)
     }

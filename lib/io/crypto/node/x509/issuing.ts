@@ -1,8 +1,9 @@
 // Issues X.509 certificates with all the fields that an issuer such as cert-manager sets, for all common key types. It
 // also checks whether an existing certificate matches a spec.
 
-import { createPrivateKey, createPublicKey, generateKeyPair, type KeyObject, X509Certificate } from 'node:crypto'
-import { isIP } from 'node:net'
+import { createPrivateKey, generateKeyPair, type KeyObject, X509Certificate } from 'node:crypto'
+import * as asn1 from '../../../../runtime/asn1/index.js'
+import { equalBytes, readPem } from '../../../../runtime/std/index.js'
 import type {
   CertificateInfo,
   CertificateSubject,
@@ -10,36 +11,14 @@ import type {
   IssueCertificateRequest,
   IssuedCertificate,
   KeySpec,
-  SubjectAltName,
   SubjectAttribute
 } from '../../index.js'
-import { contextSpecific, der, derTrue, octetString, oid, sequence, set, tags } from './der.js'
-import {
-  addressBytes,
-  extension,
-  findExtension,
-  isKeyUsage,
-  issuerOf,
-  keyId,
-  oids,
-  parseSubjectAndExtensions,
-  signCertificate,
-  usageExtensions,
-  validityPeriodOf
-} from './generate-keys-and-certificates.js'
+import { contentOf, signCertificate, validityPeriodOf } from './certificates.js'
+import { isKeyUsage, nameExtensions, usageExtensions } from './extensions.js'
+import { publicKeyInfoOf } from './signatures.js'
 
-/** The attributes are listed in the order in which Go encodes them (crypto/x509/pkix ToRDNSequence). */
-const attributeOids: Readonly<Record<SubjectAttribute, string>> = {
-  countries: '2.5.4.6',
-  organizations: '2.5.4.10',
-  organizationalUnits: '2.5.4.11',
-  localities: '2.5.4.7',
-  provinces: '2.5.4.8',
-  streetAddresses: '2.5.4.9',
-  postalCodes: '2.5.4.17',
-  commonName: '2.5.4.3',
-  serialNumber: '2.5.4.5'
-}
+type CertificateSpec = NonNullable<ExamineCertificateRequest['order']>
+
 const curves: Readonly<Record<number, string>> = { 256: 'prime256v1', 384: 'secp384r1', 521: 'secp521r1' }
 const rsaBits = { min: 2048, max: 8192 }
 
@@ -98,45 +77,36 @@ export function examineCertificate({ certPem, keyPem, order: spec }: ExamineCert
     isAuthority: certificate.ca
   }
   if (spec === undefined) return { ...info, differs: [] }
-  const { subject, extensions } = parseSubjectAndExtensions(certificate)
-  const expectedUsages = usageExtensions(usagesOf(spec))
-  const isSame = (id: string, bytes: Buffer | undefined): boolean => {
-    const found = findExtension(extensions, id)?.bytes
-    return found === undefined ? bytes === undefined : bytes?.equals(found) === true
+  const content = contentOf(certPem)
+  const expected = extensionsOf(spec)
+  const hasExpected = (id: string): boolean => {
+    const hasId = ({ extnID }: asn1.Extension): boolean => extnID === id
+    return isSameValue(content.extensions?.find(hasId), expected.find(hasId))
   }
-  const usage = (id: string): boolean =>
-    isSame(
-      id,
-      expectedUsages.find(encoded => encoded.includes(oid(id)))
-    )
   const same = {
-    subject: encodeName(spec.subject).equals(subject),
-    names: isSame(oids.alternativeNames, namesExtension(spec)),
+    subject: isSameValue(content.subject, nameOf(spec.subject)),
+    names: hasExpected(asn1.id_ce_subjectAltName),
     isAuthority: spec.isAuthority === certificate.ca,
-    usages: usage(oids.keyUsage) && usage(oids.extendedKeyUsage),
+    usages: hasExpected(asn1.id_ce_keyUsage) && hasExpected(asn1.id_ce_extKeyUsage),
     key: matchesKeySpec(spec.key, key)
   }
   return { ...info, differs: (Object.keys(same) as (keyof typeof same)[]).filter(field => !same[field]) }
 }
 
+const isSameValue = (a: object | undefined, b: object | undefined): boolean =>
+  a === undefined || b === undefined ? a === b : equalBytes(asn1.encodeDer(a), asn1.encodeDer(b))
+
 function buildCertificate(spec: IssueCertificateRequest, key: KeyObject): IssuedCertificate {
-  const { authority, isAuthority } = spec
-  const publicKey = createPublicKey(key).export({ type: 'spki', format: 'der' })
-  const subject = encodeName(spec.subject)
-  const issuer = authority && issuerOf(authority.certPem)
-  const names = namesExtension(spec)
-  const extensions = [
-    ...usageExtensions(usagesOf(spec)),
-    extension(oids.constraints, sequence(...(isAuthority ? [derTrue] : [])), true),
-    ...(isAuthority ? [extension(oids.subjectKey, octetString(keyId(publicKey)))] : []),
-    ...(issuer === undefined ? [] : [extension(oids.authorityKey, sequence(contextSpecific(0, issuer.keyId, true)))]),
-    ...(names === undefined ? [] : [names])
-  ]
-  const signer = authority === undefined ? key : createPrivateKey(authority.keyPem)
-  const leafPem = signCertificate(
-    { issuer: issuer?.name ?? subject, subject, publicKey, extensions, ...validityPeriodOf(spec.fromMs, spec.untilMs) },
-    signer
-  )
+  const { authority } = spec
+  const content = {
+    issuer: authority && contentOf(authority.certPem),
+    subject: nameOf(spec.subject),
+    publicKey: publicKeyInfoOf(key),
+    isAuthority: spec.isAuthority,
+    extensions: extensionsOf(spec),
+    ...validityPeriodOf(spec.fromMs, spec.untilMs)
+  }
+  const leafPem = signCertificate(content, authority === undefined ? key : createPrivateKey(authority.keyPem))
   const chain = authority === undefined ? [] : parseCertificates(`${authority.certPem}\n${authority.caPem ?? ''}`)
   // By convention the chain omits the root, because a client that trusts the root already has it.
   const root = chain.find(isRoot) ?? chain.at(-1)
@@ -152,7 +122,7 @@ const isRoot = (certificate: X509Certificate): boolean =>
   certificate.subject === certificate.issuer && certificate.verify(certificate.publicKey)
 
 const parseCertificates = (text: string): X509Certificate[] =>
-  (text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map(pem => new X509Certificate(pem))
+  readPem(text).flatMap(({ type, bytes }) => (type === 'CERTIFICATE' ? new X509Certificate(bytes) : []))
 
 /**
  * Exports a private key. Unless PKCS #8 is requested, RSA keys use PKCS #1 and ECDSA keys use SEC 1, as in Go's
@@ -172,11 +142,10 @@ function matchesKeySpec({ algorithm, sizeBits }: IssueCertificateRequest['key'],
   return algorithm === 'RSA' ? modulusLength === sizeBits : namedCurve !== undefined && namedCurve === curves[sizeBits]
 }
 
-const usagesOf = ({
-  usages,
-  isAuthority
-}: Pick<IssueCertificateRequest, 'usages' | 'isAuthority'>): readonly string[] =>
-  isAuthority ? [...usages, 'cert sign'] : usages
+function extensionsOf({ usages, isAuthority, names, subject }: CertificateSpec): asn1.Extension[] {
+  const isNameless = Object.values(subject).every(values => values.length === 0)
+  return [...usageExtensions(isAuthority ? [...usages, 'cert sign'] : usages), ...nameExtensions(names, isNameless)]
+}
 
 /**
  * Go's encoding/asn1 encodes such strings as PrintableString. We do the same, so that names match those of Go programs
@@ -184,36 +153,13 @@ const usagesOf = ({
  */
 const printableStringPattern = /^[A-Za-z0-9 '()+,\-./:=?]*$/
 
-function encodeName(subject: CertificateSubject): Buffer {
-  const parts = (Object.keys(attributeOids) as SubjectAttribute[]).flatMap(field => {
-    const values = subject[field] ?? []
-    return values.length === 0
-      ? []
-      : [
-          set(
-            ...values.map(text =>
-              sequence(
-                oid(attributeOids[field]),
-                der(printableStringPattern.test(text) ? tags.printable : tags.text, Buffer.from(text))
-              )
-            )
-          )
-        ]
+function nameOf(subject: CertificateSubject): asn1.Name {
+  const parts = Object.entries(asn1.attributeIds).flatMap(([field, type]) => {
+    const attributes = (subject[field as SubjectAttribute] ?? []).map(text => {
+      const value = printableStringPattern.test(text) ? { printableString: text } : { utf8String: text }
+      return new asn1.AttributeTypeAndValue({ type, value: new asn1.AttributeValue(value) })
+    })
+    return attributes.length === 0 ? [] : [new asn1.RelativeDistinguishedName(attributes)]
   })
-  return sequence(...parts)
-}
-
-/** Builds the subjectAltName extension, which must be critical if the subject is empty (RFC 5280 §4.2.1.6). */
-function namesExtension({ names, subject }: Pick<IssueCertificateRequest, 'names' | 'subject'>): Buffer | undefined {
-  const isNameless = Object.values(subject).every(values => values.length === 0)
-  return names.length === 0
-    ? undefined
-    : extension(oids.alternativeNames, sequence(...names.map(nameBytes)), isNameless)
-}
-
-const nameTags: Readonly<Record<SubjectAltName['kind'], number>> = { email: 1, dns: 2, uri: 6, ip: 7 }
-
-function nameBytes({ kind, value }: SubjectAltName): Buffer {
-  if (kind === 'ip' && isIP(value) === 0) throw new Error(`${JSON.stringify(value)} is not an IP address`)
-  return contextSpecific(nameTags[kind], kind === 'ip' ? addressBytes(value) : Buffer.from(value), true)
+  return new asn1.Name(parts)
 }

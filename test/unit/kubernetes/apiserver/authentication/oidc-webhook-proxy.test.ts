@@ -2,7 +2,7 @@
 
 import { createPublicKey, generateKeyPairSync, type KeyObject, sign } from 'node:crypto'
 import t from 'tap'
-import { makeAuthority, makeLeaf } from '../../../../../lib/io/crypto/node/x509/generate-keys-and-certificates.js'
+import { makeAuthority, makeLeaf } from '../../../../../lib/io/crypto/node/x509/index.js'
 import { userOfClaims } from '../../../../../lib/kubernetes/apiserver/authentication/oidc/claims.js'
 import { type IssuerSettings, parseAuthenticationConfig } from '../../../../../lib/kubernetes/apiserver/index.js'
 import type { AnyActor } from '../../../../../lib/runtime/actor/index.js'
