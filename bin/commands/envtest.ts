@@ -14,10 +14,10 @@ interface EnvtestOptions {
   readonly kubernetesVersion?: string
 }
 
-export function envtest({ tar, plain = false, clock = false, kubernetesVersion }: EnvtestOptions): void {
+export async function envtest({ tar, plain = false, clock = false, kubernetesVersion }: EnvtestOptions): Promise<void> {
   requireUnix('envtest')
   const programs = envtestScripts(plain, kubernetesVersion ?? versionInEnvironment(), clock)
   if (tar === undefined) writeData(`${envtestFolder(programs)}\n`)
-  else if (tar === '-') process.stdout.write(createEnvtestArchive(programs))
-  else writeFileSync(tar, createEnvtestArchive(programs))
+  else if (tar === '-') process.stdout.write(await createEnvtestArchive(programs))
+  else writeFileSync(tar, await createEnvtestArchive(programs))
 }

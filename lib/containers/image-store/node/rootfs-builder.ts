@@ -239,14 +239,16 @@ function pathOf(parent: Directory, name: string): string {
 }
 
 /** Writes the content of a tar entry to a new file. */
-export async function writeEntry(entry: TarEntry, file: fs.PathLike, onChunk?: (bytes: Buffer) => void): Promise<void> {
+export async function writeEntry(
+  entry: TarEntry,
+  file: fs.PathLike,
+  onChunk?: (bytes: Uint8Array) => void
+): Promise<void> {
   const descriptor = fs.openSync(file, 'wx', 0o600)
   try {
-    for (let remaining = entry.size; remaining > 0; ) {
-      const bytes = await entry.read()
-      for (let offset = 0; offset < bytes.length; ) offset += fs.writeSync(descriptor, bytes, offset)
+    for await (const bytes of entry.content) {
+      fs.writeFileSync(descriptor, bytes)
       onChunk?.(bytes)
-      remaining -= bytes.length
     }
   } finally {
     fs.closeSync(descriptor)

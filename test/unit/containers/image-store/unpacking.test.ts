@@ -83,6 +83,11 @@ t.test(
   }
 )
 
+t.test('a layer without its final padding is unpacked', { skip }, async t => {
+  const { root } = await unpacked(t, [tarOf({ name: 'f', body: 'text' }).subarray(0, 516)])
+  t.equal(fs.readFileSync(`${root}/f`, 'utf8'), 'text')
+})
+
 t.test('long names are read in the ustar, GNU and PAX formats', { skip }, async t => {
   const { home } = createTestStore(t)
   const deep = `${'d'.repeat(90)}/${'é'.repeat(45)}`
@@ -133,6 +138,8 @@ t.test('invalid images are rejected without leaving any files behind', { skip },
     [[[tarOf({ name: 'zeros', body: Buffer.alloc(2 ** 21) })]], /the limit for an image/],
     [[[tarOf('a/'.repeat(30))]], /more than 20 files/],
     [[[tarOf({ name: 'f', body: 'text' }).subarray(0, 514)]], /unexpected EOF/],
+    [[[tarOf({ name: 'f', body: Buffer.alloc(2000) }).subarray(0, 1024)]], /unexpected EOF/],
+    [[[tarOf({ name: 'f', flag: 'S' })]], /is a sparse file/],
     [[[Buffer.from('no tar'.repeat(100))]], /invalid tar header/],
     [[[tarOf('a')], {}, () => tarOf('b')], /wrong diff id calculated on extraction/],
     [[[tarOf('a')], {}, tar => gzipSync(tar).subarray(0, 40)], /unexpected end of file/],
