@@ -27,7 +27,7 @@ async function main(args: readonly string[]): Promise<void> {
   const needsClock = lastValue(flags, 'clock') === 'true'
   const clockSocket = testClockSocket(needsClock)
   const options = clusterOptionsOf(flags, process.env)
-  const listedTokens = await readTokenFile(lastValue(flags, 'token-auth-file'))
+  const listedTokens = readTokenFile(lastValue(flags, 'token-auth-file'))
   const { ignored } = flags
   if (ignored.length > 0) log(`ignoring flags that have no effect: ${ignored.map(name => `--${name}`).join(', ')}`)
   const gates = readFeatureGates(flags, log)

@@ -79,7 +79,7 @@ export async function clusterOptionsOf(options: UpOptions): Promise<ClusterOptio
   if (options.runtime === 'runc') cacheBytesMaxOf(process.env) // Reports a bad value before the first pull.
   rejectIneffectiveOptions(options)
   const images = await parseModuleImages(options.image ?? [])
-  const listedTokens = await readTokenFile(options.tokenAuthFile)
+  const listedTokens = readTokenFile(options.tokenAuthFile)
   const settings = await readApiserverSettings(flagsOf(options))
   const provided = { ...basicOptionsOf(options), ...readApiOptions(options), images, listedTokens, settings }
   // The version decides which scheduler settings are valid.

@@ -4,7 +4,7 @@ export type { ServiceRanges } from './admission/services/look-up-ranges-and-ips.
 export type { AuditDeliveryOptions } from './audit/event-queue.js'
 export { type AuditPolicy, parseAuditPolicy } from './audit/policy.js'
 export { type IssuerSettings, parseAuthenticationConfig } from './authentication/configuration.js'
-export { parseTokenFile, type StaticToken } from './authentication/token-file.js'
+export type { StaticToken } from './authentication/user.js'
 export { parseAuthorizationConfig } from './authorization/configuration.js'
 export type { ServerProtocol, ServerTimer } from './context/actor-protocol.js'
 export type { ApiFaults, ApiRule, RuleCounterProtocol } from './context/api-fault-rule.js'

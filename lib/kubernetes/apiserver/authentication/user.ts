@@ -25,3 +25,9 @@ export const serviceAccount = (namespace: string, name: string): User => ({
   name: `system:serviceaccount:${namespace}:${name}`,
   groups: ['system:serviceaccounts', `system:serviceaccounts:${namespace}`, authenticatedGroup]
 })
+
+/** A line of upstream's --token-auth-file. */
+export interface StaticToken {
+  readonly token: string
+  readonly user: User
+}

@@ -12,7 +12,7 @@
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
-import { parseTokenFile } from '../../../../lib/kubernetes/apiserver/index.js'
+import { parseTokenFile } from '../../../../bin/settings/token-file.js'
 import { TestCluster } from './fixture-cluster.js'
 import { TranscriptClient } from './fixture-transcript-client.js'
 import { formatResponse, splitTranscript } from './transcript-format.js'
@@ -24,8 +24,7 @@ const upstream = record?.startsWith('http') ? record : undefined
 const rejectionsMin = 100
 
 t.test('forbidden requests get the responses recorded in forbidden-requests.txt', { timeout: 120_000 }, async t => {
-  const users = parseTokenFile(readFileSync(`${directory}/users.csv`, 'utf8'))
-  const listedTokens = users.ok ? users.tokens : []
+  const listedTokens = parseTokenFile(readFileSync(`${directory}/users.csv`, 'utf8'))
   const admissionPlugins = ['OwnerReferencesPermissionEnforcement']
   const settings = { bootstrapTokens: true }
   const cluster =

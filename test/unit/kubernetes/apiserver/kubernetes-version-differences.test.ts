@@ -10,7 +10,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
-import { parseTokenFile } from '../../../../lib/kubernetes/apiserver/index.js'
+import { parseTokenFile } from '../../../../bin/settings/token-file.js'
 import { kubernetesVersions } from '../../../../lib/kubernetes/feature-gates/index.js'
 import { TestCluster } from './fixture-cluster.js'
 import { TranscriptClient } from './fixture-transcript-client.js'
@@ -61,10 +61,10 @@ if (upstream !== undefined) await record(new TranscriptClient(upstream))
 
 for (const kubernetesVersion of upstream === undefined ? kubernetesVersions : [])
   t.test(kubernetesVersion, async t => {
-    const users = parseTokenFile(readFileSync('test/unit/kubernetes/apiserver/users.csv', 'utf8'))
+    const listedTokens = parseTokenFile(readFileSync('test/unit/kubernetes/apiserver/users.csv', 'utf8'))
     const cluster = await TestCluster.start({
       listen: true,
-      listedTokens: users.ok ? users.tokens : [],
+      listedTokens,
       gates: { kubernetesVersion }
     })
     const client = new TranscriptClient(`https://127.0.0.1:${cluster.port}`)

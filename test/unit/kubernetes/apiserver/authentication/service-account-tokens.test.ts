@@ -5,13 +5,12 @@ import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject,
 import { connect } from 'node:http2'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
-import { parseTokenFile } from '../../../../../lib/kubernetes/apiserver/authentication/token-file.js'
+import { parseTokenFile } from '../../../../../bin/settings/token-file.js'
 import { TestCluster } from '../fixture-cluster.js'
 
-const parsed = parseTokenFile('\uFEFFann-token,ann,7,"devs,ops"\r\n')
 const cluster = await TestCluster.start({
   listen: true,
-  listedTokens: parsed.ok ? parsed.tokens : [],
+  listedTokens: parseTokenFile('ann-token,ann,7,"devs,ops"\r\n'),
   settings: { bootstrapTokens: true }
 })
 const pki = cluster.pki
@@ -306,8 +305,7 @@ t.test('the token file parser accepts common CSV variants and reports the line o
     ['t,"ann"x,1', /^line 1: a quote is out of place$/]
   ]
   for (const [file, expected] of rows) {
-    const result = parseTokenFile(file)
-    if (expected instanceof RegExp) t.match(result.ok ? '' : result.fault, expected, JSON.stringify(file))
-    else t.strictSame(result.ok ? result.tokens : result.fault, expected, JSON.stringify(file))
+    if (expected instanceof RegExp) t.throws(() => parseTokenFile(file), { message: expected }, JSON.stringify(file))
+    else t.strictSame(parseTokenFile(file), expected, JSON.stringify(file))
   }
 })
