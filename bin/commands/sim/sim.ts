@@ -1,7 +1,7 @@
 // `kabuki sim` runs built-in workloads in the simulator, one seed or many in parallel, and shrinks the seeds that fail.
 
 import { accessSync, constants } from 'node:fs'
-import { cpus } from 'node:os'
+import { availableParallelism } from 'node:os'
 import * as path from 'node:path'
 import { readFaultNames } from '../../../lib/faults/index.js'
 import { seedModuleUrlOf, seedPoolUrl } from '../../../lib/hosts/simulator/node/index.js'
@@ -88,7 +88,7 @@ export async function sim(options: SimOptions): Promise<SimOutcome> {
   const trace = options.trace === undefined ? undefined : openTrace(options.trace, batches)
   let pool: SeedPool | undefined
   const getPool = (): SeedPool => {
-    pool ??= new SeedPool({ threads: options.jobs ?? cpus().length, worker: seedPoolUrl })
+    pool ??= new SeedPool({ threads: options.jobs ?? availableParallelism(), worker: seedPoolUrl })
     return pool
   }
   try {
