@@ -13,5 +13,5 @@ export const requestDashboardUrls = (
 export async function dashboard(options: CommandOptions & { readonly open: boolean }): Promise<void> {
   const { page, ticket } = await requestDashboardUrls(options)
   printResult(options, { page }, page)
-  if (options.open && options.output !== 'json') openBrowser(ticket)
+  if (options.open && options.output !== 'json') await openBrowser(ticket)
 }

@@ -95,7 +95,7 @@ async function publish(
   const { port } = server.address() as { readonly port: number }
   const url = `http://127.0.0.1:${port}/${urlSuffix}`
   print({ page: url }, `${url}\nPress Ctrl-C to stop.`)
-  if (options.open && options.output !== 'json') openBrowser(url)
+  if (options.open && options.output !== 'json') void openBrowser(url)
   if (!interruption.signal.aborted) await new Promise(resolve => interruption.signal.addEventListener('abort', resolve))
   server.closeAllConnections()
   server.close()

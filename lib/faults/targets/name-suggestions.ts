@@ -1,5 +1,7 @@
 // Suggests existing names that are close to a mistyped one.
 
+import { distance } from 'fastest-levenshtein'
+
 const suggestionsMax = 3
 /** Only this many characters are compared. That is enough to detect a typo, and it bounds the cost. */
 const comparedLengthMax = 64
@@ -8,7 +10,7 @@ const comparedLengthMax = 64
 export function nearestNames(word: string, names: Iterable<string>): string[] {
   const input = word.slice(0, comparedLengthMax).toLowerCase()
   const scored = [...new Set(names)].map(name => {
-    const edits = editDistance(input, name.slice(0, comparedLengthMax))
+    const edits = distance(input, name.slice(0, comparedLengthMax))
     return { name, score: name.includes(input) ? Math.min(edits, 1 + edits / comparedLengthMax) : edits }
   })
   scored.sort((a, b) => a.score - b.score)
@@ -20,19 +22,4 @@ export function nearestNames(word: string, names: Iterable<string>): string[] {
 export function formatSuggestions(word: string, names: Iterable<string>): string {
   const near = nearestNames(word, names)
   return near.length === 0 ? 'none exist' : `the nearest ${near.length === 1 ? 'is' : 'are'} ${near.join(', ')}`
-}
-
-/** Returns the Levenshtein distance. */
-function editDistance(a: string, b: string): number {
-  const row = Array.from({ length: b.length + 1 }, (_, at) => at)
-  for (let i = 1; i <= a.length; i++) {
-    let diagonal = i - 1
-    row[0] = i
-    for (let j = 1; j <= b.length; j++) {
-      const above = row[j] as number
-      row[j] = Math.min(above + 1, (row[j - 1] as number) + 1, diagonal + (a[i - 1] === b[j - 1] ? 0 : 1))
-      diagonal = above
-    }
-  }
-  return row[b.length] as number
 }

@@ -19,7 +19,7 @@ export {
   temporarySocketPath
 } from './local-sockets.js'
 export { detectOverload, hasSpareCores, watchForOverload } from './machine-load.js'
-export { browserCommand, openBrowser } from './open-browser.js'
+export { hasScreen, openBrowser } from './open-browser.js'
 export { hasLinuxKernel } from './operating-system.js'
 export { wouldShadowListener } from './port-shadowing.js'
 export {

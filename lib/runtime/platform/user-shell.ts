@@ -1,5 +1,7 @@
 // Formats commands for the shell in which the user started kabuki.
 
+import { quote } from 'shlex'
+
 export type Shell = 'posix' | 'powershell' | 'cmd'
 
 /**
@@ -19,7 +21,7 @@ const powerShellString = (text: string): string => `'${text.replace(/['‘-‛]/
 
 /** Quotes text, if needed, so that the shell reads it as a single argument. */
 export function quoteForShell(text: string, shell = detectShell()): string {
-  if (shell === 'posix') return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
+  if (shell === 'posix') return quote(text)
   if (/^[\w+=:./\\-]+$/.test(text)) return text
   return shell === 'powershell'
     ? powerShellString(text)

@@ -1,5 +1,7 @@
 // Operations on `Uint8Array` for platform-independent code, which cannot use Node's `Buffer`.
 
+import { binary, hex } from '@peculiar/utils/encoding'
+
 /** Concatenates byte arrays. A single array is returned without being copied. */
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   if (parts.length === 1) return parts[0] as Uint8Array
@@ -24,15 +26,7 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
 export const equalBytes = (a: Uint8Array, b: Uint8Array): boolean =>
   a === b || (a.length === b.length && compareBytes(a, b) === 0)
 
-export const hexOf = (bytes: Uint8Array): string =>
-  Array.from(bytes, byte => byte.toString(16).padStart(2, '0')).join('')
-
-const chunkBytes = 8192 // The stack size limits the number of arguments in one call.
+export const hexOf = (bytes: Uint8Array): string => hex.encode(bytes)
 
 /** Returns a string with one character per byte, which is the format that `atob` and `btoa` use. */
-export function toBinaryString(bytes: Uint8Array): string {
-  let text = ''
-  for (let at = 0; at < bytes.length; at += chunkBytes)
-    text += String.fromCharCode(...bytes.subarray(at, at + chunkBytes))
-  return text
-}
+export const toBinaryString = (bytes: Uint8Array): string => binary.encode(bytes)

@@ -1,34 +1,33 @@
 // Truncates and wraps text to fit a terminal.
 
+import wrap from 'word-wrap'
+
 /** Truncates a line to `width` characters, ending it with `…` if anything was removed. */
 export const truncateToWidth = (text: string, width: number): string =>
   text.length <= width ? text : `${text.slice(0, Math.max(0, width - 1))}…`
 
+/** This private-use character stands for a space at which a line must not break. */
+const fixedSpace = '\ue000'
+const fixSpaces = (text: string): string => text.replace(/\s/g, fixedSpace)
+
+const wrapLine = (line: string, width: number, newline = '\n'): string =>
+  wrap(line, {
+    width: Math.max(1, Math.min(Math.floor(width), line.length)),
+    indent: '',
+    newline,
+    trim: true
+  }).replaceAll(fixedSpace, ' ')
+
 /** Wraps text between words. Commands in backticks are never split, so that they can be pasted. */
 export function wrapText(text: string, width: number): string {
-  const lines = ['']
-  for (const word of text.match(/\n|(?:`[^`\n]*`|\S)+/g) ?? []) {
-    const line = lines.at(-1) as string
-    if (word === '\n') lines.push('')
-    else if (line !== '' && line.length + 1 + word.length > width) lines.push(word)
-    else lines[lines.length - 1] = line === '' ? word : `${line} ${word}`
-  }
-  return lines.join('\n')
+  const lines = text.replace(/`[^`\n]*`/g, fixSpaces).split('\n')
+  return lines.map(line => wrapLine(line.trim().replace(/\s+/g, ' '), width)).join('\n')
 }
 
 /** Formats a heading followed by a comma-separated list. Wrapped lines are indented to align with the first item. */
 export function formatWrappedList(heading: string, items: readonly string[], width: number): string {
-  const lines: string[] = []
-  let line = heading
-  for (const [at, item] of items.entries()) {
-    const text = at === items.length - 1 ? item : `${item},`
-    const isFirst = line.length === heading.length
-    if (!isFirst && line.length + 1 + text.length > width) {
-      lines.push(line)
-      line = ' '.repeat(heading.length) + text
-    } else line += isFirst ? text : ` ${text}`
-  }
-  return [...lines, line].join('\n').trimEnd()
+  const list = wrapLine(items.map(fixSpaces).join(', '), width - heading.length, `\n${' '.repeat(heading.length)}`)
+  return (heading + list).trimEnd()
 }
 
 /** Formats a count with its noun, such as `1 fault` or `2 faults`. */

@@ -4,6 +4,7 @@
 
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { quote } from 'shlex'
 import { launchText } from '../../runtime/threads/index.js'
 import { ensureCachedFolder } from '../cached-folder.js'
 
@@ -13,8 +14,6 @@ const bundleDirectory = fileURLToPath(
 
 /** Maps each file name to its script. */
 export type EnvtestScripts = Readonly<Record<string, string>>
-
-const shellQuote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
 
 /**
  * `bundle` is the folder with the bundled programs. With `isPlain`, the API server runs without controllers, as
@@ -30,10 +29,10 @@ export function buildEnvtestScripts(
 ): EnvtestScripts {
   const launcherScript = (file: string, flags = ''): string => `#!/bin/sh
 # kabuki, for envtest
-node=${shellQuote(node)}
+node=${quote(node)}
 [ -x "$node" ] || node=node
 export KABUKI_PARENT=$PPID
-set -- ${shellQuote(path.join(bundle, file))}${flags} "$@"
+set -- ${quote(path.join(bundle, file))}${flags} "$@"
 ${launchText('"$node"')}
 `
   const flags =

@@ -31,7 +31,7 @@ t.test('suggested commands are shell-quoted and include the data directory', asy
   const cases = [
     ['/tmp/a-b_c.1', '/tmp/a-b_c.1'],
     ['my data', "'my data'"],
-    ["it's", "'it'\\''s'"],
+    ["it's", "'it'\"'\"'s'"],
     ['', "''"],
     ['$(rm)', "'$(rm)'"],
     ['~', "'~'"]

@@ -3,6 +3,7 @@
 //
 // This follows cert-manager's internal/controller/certificates/policies and pkg/controller/certificates.
 
+import { csvFormatRow } from 'd3-dsv'
 import type {
   CertificateInfo,
   CertificateSubject,
@@ -235,7 +236,7 @@ export function desiredSecret({ metadata, spec }: Certificate, issued: IssuedCer
     'issuer-group': [group]
   }
   const annotations = Object.entries(details).flatMap(([key, values]) =>
-    values === undefined ? [] : [[prefix + key, csv(values)] as const]
+    values === undefined ? [] : [[prefix + key, csvFormatRow([...values])] as const]
   )
   const files = { 'tls.crt': issued.certPem, 'tls.key': issued.keyPem, 'ca.crt': issued.caPem }
   const formats = (spec.additionalOutputFormats ?? []).map(format => format.type)
@@ -260,9 +261,6 @@ function nonEmptyList(values: readonly string[] | string | undefined): readonly 
   const all = typeof values === 'string' ? [values] : (values ?? [])
   return all.filter(value => value !== '').length === 0 ? undefined : all
 }
-
-const csv = (values: readonly string[]): string =>
-  values.map(value => (/[",\n]/.test(value) ? `"${value.replaceAll('"', '""')}"` : value)).join(',')
 
 /** Returns true if the Secret already has all the desired data, annotations and labels. */
 export function isSecretUpToDate(secret: TlsSecret, desired: ReturnType<typeof desiredSecret>): boolean {

@@ -8,6 +8,7 @@
 import { randomBytes } from 'node:crypto'
 import * as fs from 'node:fs'
 import * as path from 'node:path'
+import { quote } from 'shlex'
 import type { ContainerResources } from '../../../kubernetes/kubelet/index.js'
 import { ContainerCgroup } from './container-cgroup.js'
 import { childCgroup, type Delegation, delegationOf, enableControllers, isWritable } from './delegation.js'
@@ -87,9 +88,8 @@ export class NodeCgroups {
  * only once its processes have exited.
  */
 function removalScript(directories: readonly string[]): string {
-  const quotedPaths = directories.map(directory => `'${directory.replaceAll("'", "'\\''")}'`).join(' ')
   return `tries=0
-for cgroup in ${quotedPaths}; do
+for cgroup in ${directories.map(quote).join(' ')}; do
   while [ -d "$cgroup" ] && [ $tries -lt ${removalTriesMax} ]; do
     rmdir "$cgroup"/*/ "$cgroup" 2>/dev/null || [ ! -d "$cgroup" ] || { tries=$((tries + 1)); sleep 0.01; }
   done

@@ -13,6 +13,7 @@ import * as fs from 'node:fs'
 import * as net from 'node:net'
 import * as path from 'node:path'
 import { createInterface } from 'node:readline'
+import { quote } from 'shlex'
 
 /** A command that runs in the node. The caller must read both stdout and stderr to the end. */
 export interface NodeProcess {
@@ -32,7 +33,7 @@ const { O_RDONLY, O_RDWR, O_NONBLOCK } = fs.constants
 
 /** Quotes the arguments and joins them into a command line for sh. */
 export const shellQuote = (args: readonly string[]): string =>
-  args.map(word => `'${word.replaceAll('\0', '').replaceAll("'", "'\\''")}'`).join(' ')
+  args.map(word => quote(word.replaceAll('\0', ''))).join(' ')
 
 export class NodeNamespaces {
   /** The path of a tmpfs that is mounted only inside the node. This thread accesses it through `toHostPath`. */

@@ -1,5 +1,6 @@
 // Writes a request to a client process, and finds its response in the output.
 
+import { quote } from 'shlex'
 import type { ClientRequest, ClientResponse } from './protocol.js'
 
 /** The output since the last response. */
@@ -35,8 +36,7 @@ const quotedLengthMax = 1_000
 
 /** Each command gets its own shell, so that it can exit or redirect its streams. */
 export const shellCodec: Codec = {
-  encode: ({ script = '' }) =>
-    `sh -c '${script.replaceAll("'", `'\\''`)}' </dev/null; echo ${endMark} $?; echo ${endMark} 0 >&2\n`,
+  encode: ({ script = '' }) => `sh -c ${quote(script)} </dev/null; echo ${endMark} $?; echo ${endMark} 0 >&2\n`,
   decode(_, { stdout, stderr }) {
     const [, code] = endPattern.exec(stdout.tail) ?? []
     if (code === undefined || !endPattern.test(stderr.text)) return undefined

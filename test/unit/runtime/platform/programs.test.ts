@@ -42,7 +42,7 @@ t.test('a program bypasses a proxy for loopback addresses, and Windows gets one 
 
 t.test("hints use the user's shell and system", async t => {
   const system = 'C:\\Program Files\\WindowsPowerShell\\Modules;C:\\Windows\\system32\\WindowsPowerShell\\v1.0\\Modules'
-  const [powerShell, posix] = ["$env:K = 'it''s'", "export K='it'\\''s'"]
+  const [powerShell, posix] = ["$env:K = 'it''s'", "export K='it'\"'\"'s'"]
   for (const [platform, env, hint] of [
     ['win32', {}, powerShell],
     ['win32', { PROMPT: '$P$G', PSModulePath: `C:\\Users\\a\\Documents\\PowerShell\\Modules;${system}` }, powerShell],

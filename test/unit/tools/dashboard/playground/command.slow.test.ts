@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { browserCommand } from '../../../../../lib/runtime/platform/index.js'
+import { hasScreen } from '../../../../../lib/runtime/platform/index.js'
 import { skipUnlessSignals } from '../../../../support/prerequisites.js'
 import { exampleFile } from './load-example-and-find-failure.js'
 
@@ -99,19 +99,15 @@ t.test('an experiment is left to the browser, unless it needs something that a b
 })
 
 t.test('a browser is opened only from an interactive terminal on a local desktop', async t => {
-  const url = 'http://127.0.0.1:1/#seed=7&at=1'
   const rows = [
-    [{ DISPLAY: ':0' }, 'linux', true, 'xdg-open'],
-    [{ WAYLAND_DISPLAY: 'wayland-0' }, 'linux', true, 'xdg-open'],
-    [{}, 'linux', true, undefined],
-    [{ DISPLAY: ':0' }, 'linux', false, undefined],
-    [{ DISPLAY: ':0', SSH_CONNECTION: 'a b' }, 'linux', true, undefined],
-    [{}, 'darwin', true, 'open'],
-    [{}, 'win32', true, 'rundll32']
+    [{ DISPLAY: ':0' }, 'linux', true, true],
+    [{ WAYLAND_DISPLAY: 'wayland-0' }, 'linux', true, true],
+    [{}, 'linux', true, false],
+    [{ DISPLAY: ':0' }, 'linux', false, false],
+    [{ DISPLAY: ':0', SSH_CONNECTION: 'a b' }, 'linux', true, false],
+    [{}, 'darwin', true, true],
+    [{}, 'win32', true, true]
   ] as const
-  for (const [environment, platform, isTerminal, program] of rows) {
-    const commandLine = browserCommand(url, { environment, platform, isTerminal })
-    t.equal(commandLine?.[0], program)
-    if (commandLine !== undefined) t.equal(commandLine.at(-1), url, 'the URL is passed as a single argument')
-  }
+  for (const [environment, platform, isTerminal, expected] of rows)
+    t.equal(hasScreen({ environment, platform, isTerminal }), expected)
 })

@@ -4,6 +4,7 @@
 // `mount` supports tmpfs, ramfs, bind mounts, and filesystems that mkfs has created on a device or a file. Any other
 // filesystem is rejected.
 
+import table from 'text-table'
 import {
   FileError,
   FileTree,
@@ -86,17 +87,7 @@ async function findmnt(process: Process, args: ParsedOptions): Promise<ProgramOu
   const unrecognized = columns.find(column => !Object.hasOwn(findmntColumns, column))
   if (unrecognized !== undefined) return errorResult(`findmnt: unknown column: ${unrecognized}`)
   const cells = selected.map(row => columns.map(column => row[findmntColumns[column]]))
-  const table = args.has('n') ? cells : [columns, ...cells]
-  const widths = columns.map((_, at) => Math.max(...table.map(line => line[at]?.length ?? 0)))
-  const text = table
-    .map(
-      line =>
-        `${line
-          .map((cell, at) => cell.padEnd(widths[at] as number))
-          .join(' ')
-          .trimEnd()}\n`
-    )
-    .join('')
+  const text = `${table(args.has('n') ? cells : [columns, ...cells], { hsep: ' ' })}\n`
   return selected.length === 0 ? { stdout: '', stderr: '', exitCode: 1 } : stdoutResult(text)
 }
 
