@@ -18,7 +18,7 @@ const isEstablished = ({ type, status }: { type: string; status: string }): bool
 /** Throws an Error that names the option and the file. */
 export function readPrerequisites(option: string, source: string, reader: ManifestReader): readonly Manifest[] {
   try {
-    return requireObjects(reader.read(source, 'transforms'), describeSource(source))
+    return requireObjects(reader.read(source, { isProjectPart: true }), describeSource(source))
   } catch (error) {
     throw new Error(`${option}: ${(error as Error).message}`)
   }

@@ -15,7 +15,10 @@ import {
   object,
   role
 } from '../unit/testing/operator-project-fixture.js'
+import { useTools } from '../unit/tools/manifests/tools.js'
 import { command } from './cli-cluster-harness.js'
+
+useTools(t)
 
 t.setTimeout(600_000)
 

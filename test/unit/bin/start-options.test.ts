@@ -7,7 +7,7 @@ import { readStartOptions } from '../../../bin/commands/up/start-cluster-options
 import { objectsOf } from '../../../lib/testing/client.js'
 import type { StartOptions } from '../../../lib/testing/index.js'
 import { readDefinitions } from '../../../lib/testing/prerequisites.js'
-import { hideTools } from '../tools/manifests/tools.js'
+import { useTools } from '../tools/manifests/tools.js'
 
 const definition = (name: string): string =>
   `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: ${name}}}`
@@ -29,7 +29,12 @@ const folder = t.testdir({
       bases: { 'shops.yaml': definition('shops'), 'tills.yaml': definition('tills') },
       patches: { 'webhook_in_shops.yaml': definition('shops') }
     },
-    more: { 'two.yml': `${definition('a')}\n---\n${definition('b')}`, 'three.json': '', 'notes.txt': 'no' },
+    more: {
+      'two.yml': `${definition('a')}\n---\n${definition('b')}`,
+      'three.json': '',
+      'kustomization.yaml': 'resources: [two.yml]',
+      'notes.txt': 'no'
+    },
     round: { 'kustomization.yaml': 'resources: [.]' },
     empty: { 'notes.txt': 'no' },
     'values.yaml': 'size: 3',
@@ -117,13 +122,13 @@ const definitions: readonly (readonly [paths: string | readonly string[], names:
 const invalidPaths: readonly (readonly [path: string, why: RegExp])[] = [
   ['crds', /^crds: .*crds not found in /],
   ['empty', /^crds: there are no manifests in .*empty: /],
-  ['round', /nested too deeply/],
+  ['round', /cycle detected/],
   ['values.yaml', /values.yaml:1: an object has no apiVersion or kind/],
   ['torn.yaml', /^crds: .*torn.yaml:1: /]
 ]
 
 t.test('initial CRDs are found in kustomize layouts, and missing or invalid files are reported', async t => {
-  hideTools(t)
+  useTools(t)
   const configPath = (path: string): string => `${folder}/config/${path}`
   for (const [paths, names] of definitions) {
     const objects = readDefinitions([paths].flat().map(configPath)).map(({ object }) => object)

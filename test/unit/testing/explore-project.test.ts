@@ -13,7 +13,7 @@ import {
   type RunOptions,
   resolveVariables
 } from '../../../lib/testing/index.js'
-import { hideTools, skipWithoutTools, withTools } from '../tools/manifests/tools.js'
+import { skipWithoutTools, useTools, withTools } from '../tools/manifests/tools.js'
 import {
   binding,
   crd,
@@ -26,7 +26,7 @@ import {
   site
 } from './operator-project-fixture.js'
 
-hideTools(t)
+useTools(t)
 
 function resolve(
   options: RunOptions,
@@ -60,15 +60,14 @@ t.test('a kubebuilder project is read as config/default deploys it, and options 
   const patch = documents(
     deployment({ env: literals({ B: 'patched' }), envFrom: [{ configMapRef: { name: 'settings' } }] })
   )
-  const failing = { patch: '[{op: remove, path: /none}]', target: { kind: 'Deployment' } }
-  const overlay = { patches: [{ patch }, failing], configMapGenerator: [{ name: 'settings', literals: ['C="x=y"'] }] }
+  const overlay = { patches: [{ patch }], configMapGenerator: [{ name: 'settings', literals: ['C="x=y"'] }] }
   const root = t.testdir({ config: kubebuilderConfig({ env: literals({ A: 'a', B: 'b' }) }, overlay) })
   const { namespace, roles, steps, env, notices } = discover(root)
   t.strictSame(
     [namespace, roles, steps, env],
     ['sites-system', ['manager-role'], ['site'], { A: 'a', B: 'patched', C: 'x=y' }]
   )
-  t.match(notices, /cannot apply a patch.*CRDs in .*bases.*roles in .*rbac.*samples .*site\.yaml.*Deployment sites/s)
+  t.match(notices, /CRDs in .*bases.*roles in .*rbac.*samples .*site\.yaml.*Deployment sites/s)
   const replaced = discover(root, { crds: [crd(['greeting'])], rbac: [role('ClusterRole', 'least')] })
   t.strictSame([replaced.roles, replaced.objects[0]?.object, replaced.env], [['least'], crd(['greeting']), env])
   const named = resolve({ crds: join(root, 'config/crd') })
@@ -119,12 +118,17 @@ for (const [title, samples, expected] of [
   [
     'samples follow their kustomization',
     {
-      'kustomization.yaml': 'resources: [z/b.yaml, gone.yaml, a.yaml]',
-      z: { 'b.yaml': v1 },
+      'kustomization.yaml': 'resources: [z/b.yaml, a.yaml]',
+      z: { 'b.yaml': documents({ ...site(), metadata: { name: 'other' } }) },
       'a.yaml': v1,
       'c.yaml': v1
     },
     ['b', 'a']
+  ],
+  [
+    'the files are used if their kustomization fails',
+    { 'kustomization.yaml': 'resources: [gone]', 'a.yaml': v1 },
+    ['a']
   ]
 ] as const)
   t.test(title, async t =>

@@ -5,9 +5,9 @@ import t from 'tap'
 import { excerptLog } from '../../../lib/testing/explore/runner/explore-error.js'
 import { explore } from '../../../lib/testing/explore/runner/index.js'
 import { readWorkload } from '../../../lib/testing/explore/runner/read-workload.js'
-import { hideTools } from '../tools/manifests/tools.js'
+import { useTools } from '../tools/manifests/tools.js'
 
-hideTools(t)
+useTools(t)
 
 const object = (kind: string, name: string, more = {}) => ({ apiVersion: 'v1', kind, metadata: { name, ...more } })
 const text = (...objects: object[]): string => objects.map(item => JSON.stringify(item)).join('\n---\n')
@@ -35,7 +35,7 @@ t.test('steps follow a kustomization into subfolders', async t => {
   const patch = text({ ...object('ConfigMap', 'a'), data: { k: 'v' } })
   const overlay = text({ resources: ['b.yaml'], namespace: 'shop', namePrefix: 'my-', patches: [{ patch }] })
   const folder = t.testdir({
-    'kustomization.yaml': 'resources: [more, own.yaml, gone.yaml]',
+    'kustomization.yaml': 'resources: [more, own.yaml]',
     'own.yaml': a,
     more: { 'kustomization.yaml': overlay, 'b.yaml': a, 'unlisted.yaml': a }
   })
@@ -88,7 +88,7 @@ t.test('bad input produces an error report that locates the problem', async t =>
     'number.yaml': a.replace('"a"', '1'),
     'many.yaml': Array(51).fill(a).join('\n---\n'),
     'accepted.txt': '# ours\r\nmissing:secret:default/a # why\r\nFINDING 1 it differs\r\n',
-    patched: { 'a.yaml': a, 'kustomization.yaml': 'resources: [a.yaml]\nimages: [{name: a}]' },
+    patched: { 'a.yaml': a, 'kustomization.yaml': 'resources: [a.yaml]\nunknown: 1' },
     scripted: { 'steps.mjs': '' }
   })
   const at = (name: string): string => join(folder, name)
@@ -101,7 +101,7 @@ t.test('bad input produces an error report that locates the problem', async t =>
     [{ steps: at('unnamed.yaml') }, /has no metadata\.name/],
     [{ steps: at('number.yaml') }, /put it in quotes/],
     [{ steps: at('many.yaml') }, /51 steps; at most 50/],
-    [{ steps: at('patched') }, /sets images.*kubectl kustomize/],
+    [{ steps: at('patched') }, /`kubectl kustomize .* unknown field/],
     [{ steps: at('scripted') }, /to use a module, pass its file/],
     [{ steps: [] }, /nothing to apply/],
     [{ steps: [{ name: 'a', do() {} }] }, /^step 1 must be/],

@@ -3,9 +3,9 @@
 import t from 'tap'
 import { webhooksOf } from '../../../lib/testing/run/apply-installation.js'
 import { type InstallOptions, kindAndName, readInstallation } from '../../../lib/testing/run/read-installation.js'
-import { hideTools } from '../tools/manifests/tools.js'
+import { useTools } from '../tools/manifests/tools.js'
 
-hideTools(t)
+useTools(t)
 
 const documents = (...objects: readonly object[]): string =>
   objects.map(object => JSON.stringify(object)).join('\n---\n')
@@ -66,8 +66,15 @@ const config = (deployed?: string) => ({
       'kustomization.yaml': documents({
         resources: ['manifests.yaml'],
         patches: [
-          { patch: documents({ ...hooks, webhooks: [{ name: 'pod', objectSelector: {} }] }) },
-          { patch: '[{op: add, path: /webhooks/0/timeoutSeconds, value: 3}]', target: { kind: hooks.kind } }
+          {
+            patch: documents({
+              ...hooks,
+              webhooks: ['pod', 'shop', 'other'].map(name => ({
+                ...hooks.webhooks.find(hook => hook.name === name),
+                objectSelector: {}
+              }))
+            })
+          }
         ]
       })
     }
@@ -101,9 +108,7 @@ const folder = t.testdir({
   'helm.yaml': release(),
   rendered: { chart: { templates: { 'all.yaml': release() } } },
   chart: { 'Chart.yaml': 'name: shop' },
-  remote: { 'kustomization.yaml': 'resources: ["https://127.0.0.1:1/a.yaml"]' },
-  unpatched: { 'kustomization.yaml': 'resources: [../helm.yaml]\npatches: [{path: none.yaml}]' },
-  aimless: { 'kustomization.yaml': 'resources: [../helm.yaml]\npatches: [{patch: "[{op: remove, path: /spec}]"}]' },
+  unpatched: { 'kustomization.yaml': 'patches: [{path: none.yaml}]' },
   'nameless.yaml': 'apiVersion: v1\nkind: Role',
   'lower-case.yaml': documents(object('Role', 'a'), object('Rolebinding', 'a')),
   'least.yaml': documents(object('ClusterRole', 'least')),
@@ -115,19 +120,6 @@ const folder = t.testdir({
       items: [{ ...object('Role', 'a'), metadata: savedMetadata }]
     }),
     'more.json': JSON.stringify([object('Role', 'b')])
-  },
-  overlay: {
-    'all.yaml': documents(object('Role', 'a', 'one'), object('Role', 'b', 'two'), object('Role', 'c')),
-    'kustomization.yaml': documents({
-      resources: ['all.yaml'],
-      patches: [
-        ...[{ group: 'apps' }, { version: 'v2' }, { namespace: 'tw.' }].map(target => ({
-          patch: JSON.stringify([{ op: 'add', path: `/${Object.keys(target)}`, value: 'patched' }]),
-          target
-        })),
-        { patch: documents({ ...object('Role', 'c'), $patch: 'delete' }) }
-      ]
-    })
   }
 })
 
@@ -205,26 +197,10 @@ t.test(
   }
 )
 
-t.test('patches of webhooks are merged by name', async t => {
-  const [shop, pod, other] = hooks.webhooks
-  t.strictSame(read({ webhooks: 'bare/config/webhook' }).objects[0]?.object.webhooks, [
-    { ...pod, objectSelector: {}, timeoutSeconds: 3 },
-    shop,
-    other
-  ])
-})
-
 t.test('lists and saved kubectl output are read, and hidden files are skipped', async t => {
   t.strictSame(
     read({ rbac: 'saved' }).objects.map(({ object }) => object.metadata),
     ['b', 'a'].map(name => ({ name, namespace: 'default' }))
-  )
-})
-
-t.test('a kustomize patch applies only to its target, and can delete it', async t => {
-  t.strictSame(
-    read({ rbac: 'overlay' }).objects.map(({ object }) => object),
-    [object('Role', 'a', 'one'), object('Role', 'b', 'two', { namespace: 'patched' })]
   )
 })
 
@@ -244,10 +220,8 @@ t.test('invalid manifests and options are rejected with a helpful message', asyn
     [{ rbac: [] }, /^rbac: there is no Role/],
     [{ crds: 'bare/config/rbac' }, /^crds: there is no CustomResourceDefinition in /],
     [{ webhooks: 'bare/config/rbac' }, /^webhooks: there is no webhook configuration in /],
-    [{ crds: 'chart' }, /is a Helm chart, .*helm template/],
-    [{ crds: 'remote' }, /which needs `kubectl kustomize`/],
-    [{ crds: 'unpatched' }, /^crds: .*the patch none.yaml, which does not exist/],
-    [{ crds: 'aimless' }, /^crds: a patch in .*aimless.* needs a target/],
+    [{ crds: 'chart' }, /^crds: `helm template .* failed/],
+    [{ crds: 'unpatched' }, /^crds: `kubectl kustomize .*none\.yaml/s],
     [{ rbac: 'nameless.yaml' }, /nameless.yaml:\d: a Role has no metadata.name/],
     [{ rbac: 'lower-case.yaml' }, /lower-case.yaml:\d: unknown kind Rolebinding: did you mean RoleBinding/],
     [{ crds: ['/dev/null'] }, /^crds: there are no manifests in .dev.null/],

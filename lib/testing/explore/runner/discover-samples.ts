@@ -86,7 +86,7 @@ interface SampleSearch {
 function readSamples(folder: string, search: SampleSearch, depthLeft: number): readonly ManifestFile[] {
   if (!existsSync(folder)) return []
   const { crds, notify, reader, hasOnlySamples } = search
-  const listed = hasOnlySamples && findKustomization(folder) ? groupByFile(reader.read(folder, 'missing-files')) : []
+  const listed = hasOnlySamples && findKustomization(folder) ? groupByFile(reader.tryRead(folder)) : []
   if (listed.length > 0) return usableSamples(listed, crds, notify)
   const own = stepPathsIn(folder).flatMap(path => groupByFile(reader.tryRead(path)))
   const files = usableSamples(

@@ -105,12 +105,12 @@ function manifestsAt(source: string, reader: ManifestReader, limit: ObjectLimit)
     isChart(source) ||
     (kustomization !== undefined && (own.length === 0 || !onlyListsResources(kustomization)))
   )
-    return reader.read(source, 'layout', { limit })
+    return reader.read(source, { limit, isProjectPart: true })
   const module = fs.readdirSync(source).find(isModule)
   const advice =
     module === undefined ? 'put a sample object there' : `to use a module, pass its file: ${path.join(source, module)}`
   if (own.length === 0) throw new Error(`${source} has no .yaml, .yml or .json file: ${advice}`)
-  const ownManifests = own.flatMap(file => reader.read(file, 'none', { limit }))
+  const ownManifests = own.flatMap(file => reader.read(file, { limit }))
   // The folder's own files are enough for a run, so a problem with the others is not an error.
   const listed = kustomization === undefined ? [] : reader.tryRead(kustomization)
   return [...ownManifests, ...limit.add(listed.filter(({ file }) => !own.includes(file)))]

@@ -46,7 +46,7 @@ export function holdsManifests(file: string): boolean | undefined {
 
 export function readApplication(sources: readonly string[], reader: ManifestReader): readonly Manifest[] {
   const limit = createObjectLimit()
-  const manifests = sources.flatMap(source => reader.read(source, 'none', { limit }))
+  const manifests = sources.flatMap(source => reader.read(source, { limit }))
   reader.rejectUnusedValues()
   return requireObjects(manifests, sources.map(describeSource).join(', '))
 }
@@ -74,7 +74,7 @@ export const loadWorkload = (file: string): object => readWorkloadFile(file, rea
 const manifestLoaderBeside =
   (file: string, reader: ManifestReader): FileLoader =>
   (name, options) =>
-    reader.read(name === '-' ? name : pathBeside(file, name), 'none', options)
+    reader.read(name === '-' ? name : pathBeside(file, name), options)
 
 const controllerLoaderBeside =
   (file: string): ControllerLoader =>

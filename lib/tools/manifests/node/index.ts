@@ -9,5 +9,5 @@ export {
   readText,
   readYamlFile
 } from './files.js'
-export { onlyListsResources } from './kustomize/build.js'
+export { onlyListsResources } from './kustomization.js'
 export { ManifestReader } from './reader.js'

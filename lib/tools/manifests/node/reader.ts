@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import { firstNames } from '../../../runtime/std/index.js'
-import { type Manifest, type ObjectLimit, TooManyObjectsError } from '../index.js'
+import type { Manifest, ObjectLimit } from '../index.js'
 import {
   describeSource,
   findKustomization,
@@ -18,18 +18,13 @@ import {
   readText,
   subfoldersOf
 } from './files.js'
-import { buildKustomization } from './kustomize/build.js'
-import { type BuildContext, type Tolerance, tolerances } from './kustomize/context.js'
-import { withOrigins } from './kustomize/origins.js'
-import { type ChartOptions, findTool, renderChart, renderKustomization } from './renderers.js'
+import { withOrigins } from './kustomization.js'
+import { type ChartOptions, MissingToolError, renderChart, renderKustomization } from './renderers.js'
 
 export interface ReaderOptions extends ChartOptions {
   /** Receives each renderer's command line before it runs. */
   readonly onCommand?: (command: string) => void
-  /**
-   * Receives each difference from kustomize's result that was tolerated. By default, it becomes a warning of the
-   * process.
-   */
+  /** Receives the reason why `tryRead` skipped a source. By default, it becomes a warning of the process. */
   readonly onNotice?: (text: string) => void
 }
 
@@ -38,6 +33,11 @@ export interface ReadOptions {
   readonly limit?: ObjectLimit | undefined
   /** Takes the place of the reader's version. */
   readonly kubernetesVersion?: string | undefined
+  /**
+   * Set for the parts of an operator's project. A folder may then hold several kustomizations, and their objects keep
+   * the order in which they are listed, whereas kustomize sorts them by kind.
+   */
+  readonly isProjectPart?: boolean
 }
 
 const depthMax = 8
@@ -53,15 +53,16 @@ export class ManifestReader {
   }
 
   /** Returns a copy that the caller may change. It is empty if the source has no objects. */
-  read(source: string, tolerance: Tolerance = 'none', options: ReadOptions = {}): Manifest[] {
-    return structuredClone([...this.#read(source, tolerance, depthMax, options)])
+  read(source: string, options: ReadOptions = {}): Manifest[] {
+    return structuredClone([...this.#read(source, depthMax, options)])
   }
 
   /** Reads what it can of a source that the user did not name. It may be missing, or be a template. */
   tryRead(source: string): Manifest[] {
     try {
-      return existsSync(source) ? this.read(source, 'missing-files') : []
+      return existsSync(source) ? this.read(source, { isProjectPart: true }) : []
     } catch (error) {
+      if (error instanceof MissingToolError) throw error
       this.#notify(`Skipped: ${(error as Error).message}.`)
       return []
     }
@@ -73,13 +74,13 @@ export class ManifestReader {
       throw new Error('values only apply to a Helm chart: pass the folder that has its Chart.yaml')
   }
 
-  #read(path: string, tolerance: Tolerance, depthLeft: number, options: ReadOptions = {}): readonly Manifest[] {
-    const { limit, kubernetesVersion = this.#options.kubernetesVersion } = options
+  #read(path: string, depthLeft: number, options: ReadOptions): readonly Manifest[] {
+    const { limit, isProjectPart = false, kubernetesVersion = this.#options.kubernetesVersion } = options
     if (path !== '-' && !existsSync(path)) throw new Error(`${path} not found in ${process.cwd()}`)
     const kustomization = isFolder(path) ? findKustomization(path) : isKustomization(path) ? path : undefined
     if (kustomization !== undefined)
-      return this.#once(`${resolve(kustomization)} ${tolerance}`, limit, () =>
-        this.#kustomize(kustomization, tolerance, depthLeft, limit)
+      return this.#once(`${resolve(kustomization)} ${isProjectPart}`, limit, () =>
+        this.#kustomize(kustomization, options)
       )
     if (isChart(path))
       return this.#once(`${path} ${kubernetesVersion}`, limit, () =>
@@ -90,12 +91,12 @@ export class ManifestReader {
     const files = manifestPathsIn(path)
     const children = files.length > 0 || depthLeft <= 0 ? files : subfoldersOf(path)
     const variants =
-      tolerance === 'none' && files.length === 0
+      !isProjectPart && files.length === 0
         ? children.flatMap(child => [child, ...subfoldersOf(child)]).filter(findKustomization)
         : []
     if (variants.length > 1)
       throw new Error(`${path} has several kustomizations: choose from ${firstNames(variants, 5)}`)
-    return children.flatMap(child => this.#read(child, tolerance, depthLeft - 1, options))
+    return children.flatMap(child => this.#read(child, depthLeft - 1, options))
   }
 
   #once(key: string, limit: ObjectLimit | undefined, read: () => readonly Manifest[]): readonly Manifest[] {
@@ -117,33 +118,8 @@ export class ManifestReader {
     return renderChart(chart, { ...this.#options, ...options }, command => this.#options.onCommand?.(command))
   }
 
-  #kustomize(
-    file: string,
-    tolerance: Tolerance,
-    depthLeft: number,
-    limit: ObjectLimit | undefined
-  ): readonly Manifest[] {
-    if (depthLeft <= 0) throw new Error(`${dirname(file)}: kustomizations are nested too deeply`)
-    let failure: Error | undefined
-    const context: BuildContext = {
-      readPlain: path => this.#read(path, tolerance, depthLeft - 1),
-      report: (needed, problem) => {
-        if (tolerances.indexOf(tolerance) < tolerances.indexOf(needed)) throw failure ?? new Error(problem)
-        this.#notify(`${needed === 'layout' ? 'Unlike kustomize' : 'Skipped'}: ${problem}.`)
-      }
-    }
-    if (findTool('kubectl') !== undefined)
-      try {
-        const rendered = renderKustomization(dirname(file), command => this.#options.onCommand?.(command), limit)
-        // The steps of `explore` follow the order in which the files are listed, whereas kustomize sorts by kind.
-        return withOrigins(rendered, file, tolerance !== 'none')
-      } catch (error) {
-        if (error instanceof TooManyObjectsError) throw error
-        failure = error as Error
-      }
-    // This also runs after a failure that cannot be tolerated, because it names the line of a mistake in a file.
-    const manifests = buildKustomization(file, context)
-    if (failure !== undefined) context.report('layout', `kabuki built ${file} itself, because ${failure.message}`)
-    return manifests
+  #kustomize(file: string, { limit, isProjectPart = false }: ReadOptions): readonly Manifest[] {
+    const rendered = renderKustomization(dirname(file), command => this.#options.onCommand?.(command), limit)
+    return withOrigins(rendered, file, isProjectPart)
   }
 }

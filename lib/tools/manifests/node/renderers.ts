@@ -1,4 +1,4 @@
-// Runs `kubectl kustomize` and `helm template` from the PATH. Neither gets a plugin or a cluster.
+// Runs kustomize and `helm template` from the PATH. Neither gets a plugin or a cluster.
 
 import { spawnSync } from 'node:child_process'
 import { devNull } from 'node:os'
@@ -15,15 +15,22 @@ export interface ChartOptions {
   readonly kubernetesVersion?: string | undefined
 }
 
+/** The source needs a program that is not installed. */
+export class MissingToolError extends Error {}
+
 type Announce = (command: string) => void
 
 const timeoutMs = 120_000
 const errorLengthMax = 2_000
 const releaseLengthMax = 53
+const kustomizeCommands = [
+  { tool: 'kubectl', verb: 'kustomize' },
+  { tool: 'kustomize', verb: 'build' }
+]
 /** A kuberc file could add flags that enable plugins. */
 const isolation = { KUBECONFIG: devNull, KUBERC: 'off', HELM_NO_PLUGINS: '1', HELM_PLUGINS: devNull }
 
-export const findTool = (name: string): string | undefined => findExecutable(name, process.env.PATH ?? '', '.')
+const findTool = (name: string): string | undefined => findExecutable(name, process.env.PATH ?? '', '.')
 const asOperand = (path: string): string => (path.startsWith('-') ? `./${path}` : path)
 const formatCommand = (tool: string, words: readonly string[]): string =>
   [tool, ...words].map(word => quoteForShell(word)).join(' ')
@@ -58,10 +65,15 @@ function render(tool: string, words: readonly string[], shown: string): string {
 }
 
 export function renderKustomization(folder: string, announce: Announce, limit?: ObjectLimit): readonly Manifest[] {
-  const words = ['kustomize', asOperand(folder)]
-  const shown = formatCommand('kubectl', words)
+  const builder = kustomizeCommands.find(({ tool }) => findTool(tool) !== undefined)
+  if (builder === undefined)
+    throw new MissingToolError(
+      `${folder} is a kustomization, and neither kubectl nor kustomize is on the PATH: install one of them`
+    )
+  const words = [builder.verb, asOperand(folder)]
+  const shown = formatCommand(builder.tool, words)
   announce(shown)
-  return parseWithCache(render('kubectl', words, shown), `the output of kustomize for ${folder}`, limit)
+  return parseWithCache(render(builder.tool, words, shown), `the output of kustomize for ${folder}`, limit)
 }
 
 /** Returns what `helm install` would create, in its order. The release is named after the chart. */
@@ -71,7 +83,7 @@ export function renderChart(
   announce: Announce
 ): Manifest[] {
   if (findTool('helm') === undefined)
-    throw new Error(
+    throw new MissingToolError(
       `${chart} is a Helm chart, and helm is not on the PATH: install it, or pass the output of \`helm template --include-crds\``
     )
   const { values = [], namespace = 'default', limit } = options

@@ -45,7 +45,8 @@ export const inputs: Readonly<Record<string, Input>> = {
   'stream.json': { content: `{"kind":"List","items":[]}\n${JSON.stringify(object, null, 1)}\n` },
   'script.yaml': { content: `${crd()}  annotations:\n    text: |\n      \u00a0{{ .Name }} $HOME\n      \tx\n` },
   folder: { content: { 'a.YML': crd(), 'empty.yaml': '', '._a.yaml': '\0', 'README.md': '{' } },
-  patched: { content: { ...kustomized('patches: [{path: p.yaml}]'), 'p.yaml': crd() } },
+  patched: { content: { ...kustomized('patches: [{path: p.yaml}]'), 'p.yaml': crd() }, hasTools: true },
+  'no-kubectl': { content: kustomized(''), error: /neither kubectl nor kustomize is on the PATH: install/ },
   labelled: { content: kustomized('labels: [{pairs: {from: right}}]'), hasTools: true },
   chart: { content: chart(crd('{{ .Values.from }}')), hasTools: true },
   'no-helm': { content: chart(crd()), error: /no-helm is a Helm chart, and helm is not on the PATH/ },
@@ -57,11 +58,12 @@ export const inputs: Readonly<Record<string, Input>> = {
   'bad-resource': {
     content: kustomized('namespace: a', crd().replace('  name', '\tname')),
     hasTools: true,
-    error: /a\.yaml:4: .* tab/
+    error: /line 4: .* in File: a\.yaml/
   },
   'lost-resource': {
     content: { 'kustomization.yaml': 'resources: [a.yaml]' },
-    error: /lists a\.yaml, which does not exist/
+    hasTools: true,
+    error: /a\.yaml: no such file/
   },
   'template.yaml': {
     content: crd('{{ .Values.from }}'),

@@ -1,6 +1,6 @@
 // Runs the table of inputs against every command that reads manifests, up to the point where it would start a cluster.
 
-import { writeFileSync } from 'node:fs'
+import { chmodSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import t from 'tap'
 import { readWorkload } from '../../../../lib/testing/explore/runner/read-workload.js'
@@ -10,6 +10,7 @@ import { holdsManifests, readApplication, readExperimentFile } from '../../../..
 import { readObjects } from '../../../../lib/tools/dashboard/manifests/apply.js'
 import { describeRejection, locationOf, parseManifests } from '../../../../lib/tools/manifests/index.js'
 import { ManifestReader } from '../../../../lib/tools/manifests/node/index.js'
+import { skipUnlessUnixShell } from '../../../support/prerequisites.js'
 import { inputFiles, inputs } from './inputs.js'
 import { skipWithoutTools, withTools } from './tools.js'
 
@@ -141,17 +142,34 @@ t.test(
       },
       plugin: { 'kustomization.yaml': 'resources: [../base]\ntransformers: [p.yaml]', 'p.yaml': plugin }
     })
-    const read = (name: string, hasTools = true) =>
-      withTools(hasTools, () => new ManifestReader().read(join(folder, name)))
+    const read = (name: string) => withTools(true, () => new ManifestReader().read(join(folder, name)))
     t.strictSame(
       read('base').map(item => `${item.object.metadata.name} ${relative(join(folder, 'base'), locationOf(item))}`),
       ['my-a a.yaml:1', 'my-my-a a.yaml:3']
     )
     t.throws(() => read('plugin'), /plugins disabled/)
-    t.throws(() => read('plugin', false), /sets transformers, which needs `kubectl kustomize`: put kubectl on the PATH/)
     t.throws(() => read('.'), /has several kustomizations: choose from .*base/)
   }
 )
+
+t.test('kustomize builds a kustomization if kubectl is missing', { skip: skipUnlessUnixShell }, async t => {
+  const folder = t.testdir({
+    app: { 'kustomization.yaml': 'resources: []' },
+    kustomize: `#!/bin/sh\necho '{apiVersion: v1, kind: ConfigMap, metadata: {name: '$1'}}'`
+  })
+  chmodSync(join(folder, 'kustomize'), 0o755)
+  const read = () => new ManifestReader().tryRead(join(folder, 'app'))
+  t.throws(
+    () => withTools(false, read),
+    /neither kubectl nor kustomize/,
+    'a missing tool is no reason to skip a source'
+  )
+  const [manifest] = withTools(false, () => {
+    process.env.PATH = folder
+    return read()
+  })
+  t.equal(manifest.object.metadata.name, 'build')
+})
 
 t.test('startCluster leaves out the conversion webhook that a patch adds', { skip: skipWithoutTools }, async t => {
   const crd = inputs.patched.content['p.yaml']
@@ -161,8 +179,7 @@ t.test('startCluster leaves out the conversion webhook that a patch adds', { ski
     'a.yaml': crd,
     'p.yaml': patch
   })
-  for (const hasTools of [true, false])
-    t.strictSame(withTools(hasTools, () => readDefinitions(folder))[0].object.spec, { group: 'patched' })
+  t.strictSame(withTools(true, () => readDefinitions(folder))[0].object.spec, { group: 'patched' })
 })
 
 t.test('a rejection names a placeholder only if it concerns that field', async t => {

@@ -17,9 +17,9 @@ export function withTools<R>(hasTools: boolean, work: () => R): R {
   }
 }
 
-/** Hides the renderers from the rest of a test file. */
-export function hideTools(t): void {
+/** Puts the renderers on the PATH for the rest of a test or file. */
+export function useTools(t): void {
   const { PATH } = process.env
-  process.env.PATH = ''
+  process.env.PATH = toolsPath() + delimiter + PATH
   t.teardown(() => void Object.assign(process.env, { PATH }))
 }

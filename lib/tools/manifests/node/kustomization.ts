@@ -1,10 +1,19 @@
-// Finds the file and line of each object that `kubectl kustomize` printed, by the name that it should have got.
+// Reads what a kustomization lists. That gives the file and line of each object that kustomize printed, which is found
+// by the name that it should have got.
 
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { Manifest, ManifestObject } from '../../index.js'
-import { findKustomization, isFolder, parseWithCache, readText, readYamlFile } from '../files.js'
-import { nestingMax } from './context.js'
+import type { Manifest, ManifestObject } from '../index.js'
+import { findKustomization, isFolder, parseWithCache, readText, readYamlFile } from './files.js'
+
+/** The depth is limited because a kustomization may list itself. */
+const nestingMax = 8
+const listingFields = ['apiVersion', 'kind', 'metadata', 'resources']
+
+export function onlyListsResources(kustomization: string): boolean {
+  const fields = Object.entries(readYamlFile(kustomization)[0] ?? {})
+  return fields.every(([name, value]) => listingFields.includes(name) || value === null || value.length === 0)
+}
 
 interface Origin {
   readonly manifest: Manifest
