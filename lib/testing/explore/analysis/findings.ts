@@ -23,8 +23,6 @@ export interface Finding {
   readonly id: string
   /** The ids of the symptom in each object that has it. Which of them becomes `id` depends on the plans that ran. */
   readonly ids: readonly string[]
-  /** The less specific ids that earlier releases printed. An `--accept` file may still have them. */
-  readonly formerIds?: readonly string[]
   /**
    * A `note` cannot be fixed in the operator, or did not reproduce. `unconfirmed` means that the plan was not rerun.
    */
@@ -119,8 +117,7 @@ export function mergeIntoFindings(reference: Reference, trials: readonly Confirm
     const note = describeFinding(reference, group, group[0] as Observation, checkedRuns, true)
     // Prefix the id, because the same difference can be a finding under another fault, and output files are named after
     // the id.
-    const keepsId = group[0]?.lead.keepsId && !findings.some(({ id }) => id === note.id)
-    return { ...note, id: keepsId ? note.id : `note:${note.id}`, verdict: 'note' as const, why: why ?? '' }
+    return { ...note, id: `note:${note.id}`, verdict: 'note' as const, why: why ?? '' }
   })
   const order = ({ verdict }: Finding): number => ['finding', 'unconfirmed', 'note'].indexOf(verdict)
   return [...findings, ...notes].sort((a, b) => order(a) - order(b))
@@ -241,7 +238,6 @@ function describeFinding(
   return {
     id: lead.id,
     ids: [...new Set([lead.id, ...group.map(member => member.lead.id)])],
-    formerIds: [...new Set(group.flatMap(member => member.lead.formerIds ?? []))],
     oracle: lead.oracle,
     title: lead.title,
     step: anomaly.step,

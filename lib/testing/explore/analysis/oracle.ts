@@ -78,8 +78,6 @@ export interface Symptom {
   readonly oracle: OracleName
   /** Identifies what is wrong, independently of the plan, the step and any values. */
   readonly id: string
-  /** The less specific ids that earlier releases printed for this symptom. */
-  readonly formerIds?: readonly string[]
   readonly difference?: StateDifference
   readonly rank: (typeof symptomRanks)[number]
   readonly title: string
@@ -89,11 +87,6 @@ export interface Symptom {
   readonly mayHeal: boolean
   /** If set, the symptom is reported as a note instead of a finding, and this text explains why. */
   readonly excuse?: string | undefined
-  /**
-   * True for a note that earlier releases reported as a finding. Its id gets no prefix, so `--accept` files still have
-   * it.
-   */
-  readonly keepsId?: boolean
   /** True if operators usually do the missing work only after their application has responded. */
   readonly mayNeedApplication?: boolean
   /** Describes the write that caused the symptom, or the one that is missing. It is computed only for findings. */

@@ -5,7 +5,7 @@
 
 import { definedFieldsOf, firstNames, formatCount, formatDuration } from '../../../runtime/std/index.js'
 import { type Finding as CommonFinding, type Judgement, verdictOf } from '../../../tools/findings/index.js'
-import { findCovered, plansOf } from './accepted-findings.js'
+import { acceptingIdsOf, plansOf } from './accepted-findings.js'
 import type { Coverage } from './coverage/coverage-summary.js'
 import type { Reference } from './fault-free-reference.js'
 import type { Plan } from './fault-plan.js'
@@ -135,8 +135,6 @@ export interface PlanResult extends Pick<ReportedPlan, 'outcome' | 'why'> {
 export interface ReportOptions {
   /** The ids of the findings that the user has accepted. */
   readonly accepted: readonly string[]
-  /** The text of the `--accept` file, with its comments. */
-  readonly acceptText?: string
   /** What the user requested: all plans, some plans, only the fault-free runs, or only a list of the plans. */
   readonly selection: 'all' | 'some' | 'none' | 'list'
   readonly patienceMs?: number | undefined
@@ -167,9 +165,8 @@ export const buildErrorReport = (error: ReportedError, tookMs: number): Report =
 export function buildExploreReport(exploration: ExplorationResult, options: ReportOptions): Report {
   const { accepted, selection, artifactsOf } = options
   const { reference, facts, rights, firstOmitted, excused = [] } = exploration
-  const planIds = exploration.plans.map(({ plan }) => plan.id)
   const covered = new Map(
-    accepted.map(id => [id, findCovered(id, exploration.findings, planIds, options.acceptText ?? '')])
+    accepted.map(id => [id, exploration.findings.filter(finding => acceptingIdsOf(finding).includes(id))])
   )
   const categoryOf = (finding: Finding): string =>
     [...covered.values()].flat().includes(finding) ? 'accepted' : finding.verdict
@@ -185,7 +182,7 @@ export function buildExploreReport(exploration: ExplorationResult, options: Repo
     tookMs: Math.round(ms)
   }))
   const ended = selection === 'list' && exploration.ended === 'done' ? 'listed' : exploration.ended
-  const found = new Set(exploration.findings.flatMap(finding => [...finding.ids, ...(finding.formerIds ?? [])]))
+  const found = new Set(exploration.findings.flatMap(({ ids }) => ids))
   const details = {
     ended,
     tookMs: Math.round(exploration.ms),

@@ -289,7 +289,6 @@ async function runAndBuildReport(
 ): Promise<Report> {
   const { clock, accept, out, ...rest } = options
   const accepted = readAcceptFile(accept)
-  const acceptText = accept === undefined ? '' : fs.readFileSync(accept, 'utf8')
   const collector = new CoverageCollector()
   const exploration = await exploreWithFallback(options, { ...commandLine, coverage: collector }, notify)
   const notices = [...exploration.notices, ...realTimeNotices(exploration.reference?.runs ?? [], clock)]
@@ -301,7 +300,6 @@ async function runAndBuildReport(
     { ...exploration, notices, coverage },
     {
       accepted,
-      acceptText,
       patienceMs: rest.patienceMs,
       hasRealContainers: rest.cluster?.runtime === 'runc',
       hasMocks: hasMocks(options),

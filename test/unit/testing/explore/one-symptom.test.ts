@@ -8,7 +8,7 @@ import {
   learnReference,
   mergeIntoFindings
 } from '../../../../lib/testing/explore/analysis/index.js'
-import { formatAcceptLines, parseAcceptFile } from '../../../../lib/tools/findings/index.js'
+import { parseAcceptFile } from '../../../../lib/tools/findings/index.js'
 import { RunScript } from './fake-run-builder.js'
 
 /** Each entry replaces a field of the ConfigMap, or names a Secret, a command or a status that goes wrong. */
@@ -41,7 +41,7 @@ function reportOf(plans: readonly Flaws[], acceptText = '') {
   const results = plans.map((_, index) => ({ plan: { id: `p${index}` }, outcome: 'alarm', ms: 1 }))
   return buildExploreReport(
     { ended: 'done', reference, plans: results, findings, notices: [], ms: 1 },
-    { accepted: parseAcceptFile('accepted.txt', acceptText), acceptText, selection: 'all', artifactsOf: () => ({}) }
+    { accepted: parseAcceptFile('accepted.txt', acceptText), selection: 'all', artifactsOf: () => ({}) }
   )
 }
 
@@ -75,33 +75,6 @@ t.test('a finding shows the consequences that only another plan had', async t =>
   const [finding] = reportOf([{ stamp: null }, { stamp: null, command: null }]).findings
   t.strictSame(finding.differences.slice(1), ['A command is not run: exec default/web-0: reload (in p1)'])
 })
-
-t.test('an id of an earlier release accepts only the symptom that it showed', async t => {
-  const id = 'differs:configmap:default/web:data.stamp'
-  const written = (problem: string): string =>
-    `other\n\n${formatAcceptLines({ id, title: `Restarting the idle operator changes the state: ConfigMap default/web ${problem} .data.stamp` })}`
-  const [missing, wrong] = [{ stamp: null }, { stamp: 'red' }]
-  const rows: [title: string, file: string, plans: Flaws[], accepted: string[]][] = [
-    ['its title names the first symptom', written('is missing'), [missing, wrong], ['stamp:absent']],
-    ['its title names the second symptom', written('has the wrong'), [missing, wrong], ['stamp:wrong']],
-    [
-      'the file has Windows line breaks',
-      written('has the wrong').replaceAll('\n', '\r\n'),
-      [missing, wrong],
-      ['stamp:wrong']
-    ],
-    ['only another symptom occurs', written('should not have'), [missing, wrong], []],
-    ['it has no title', id, [missing], ['stamp:absent']],
-    ['it has no title, and two symptoms occur', id, [wrong, missing], ['stamp:wrong']]
-  ]
-  for (const [title, file, plans, accepted] of rows)
-    t.strictSame(idsOf(reportOf(plans, file).accepted), accepted, title)
-  t.match(reportOf([missing], id).notices, [`The accepted id ${id} covers 1 finding, with ${id}:absent`])
-})
-
-/** Version 0.7 merged two anomalies if they shared a symptom of their first rank, in whichever direction. */
-const releasedLeadsOf = ({ symptoms }): string[] =>
-  symptoms.filter(({ rank }) => rank === symptoms[0].rank).map(({ id, formerIds = [id] }) => formerIds[0])
 
 t.test(
   'for random anomalies, no symptom is dropped, no finding mixes symptoms, and ids do not depend on the order',
@@ -139,15 +112,6 @@ t.test(
         hasOneSymptom: findings.every(finding =>
           plansOf(finding).every(id => anomalies.get(id).symptoms.some(own => own.id === finding.id))
         ),
-        keepsReleasedIds: [...anomalies].every(([planId, anomaly]) =>
-          findingsOf(planId).some(({ id, formerIds }) => [id, ...formerIds].includes(releasedLeadsOf(anomaly)[0]))
-        ),
-        splitsReleasedGroups: [...anomalies].every(([planId, anomaly]) => {
-          const finding = findingsOf(planId).find(({ id }) => id === anomaly.key)
-          const others = plansOf(finding).map(id => anomalies.get(id))
-          const peers = others.filter(({ symptoms }) => symptoms[0].rank === anomaly.symptoms[0].rank)
-          return peers.every(other => releasedLeadsOf(other).includes(releasedLeadsOf(anomaly)[0]))
-        }),
         hasDistinctIds: new Set(ids).size === ids.length,
         ignoresOrder:
           `${mergeIntoFindings(reference, trials.toReversed())

@@ -647,11 +647,11 @@ for (const [name, row] of Object.entries({ ...benignCases, ...bugCases }))
     if (row.harm !== undefined) t.equal(anomalies[0]?.symptoms[0].harm?.(), row.harm)
   })
 
-t.test('a deletion for an old spec has another id than a repeated deletion, and keeps its former id', async t => {
+t.test('a deletion for an old spec has another id than a repeated deletion', async t => {
   const id = 'deleted:secret:default/tls'
-  for (const [step, ...expected] of [
-    ['change', `${id}:old-spec`, [id]],
-    ['again', id, undefined]
+  for (const [step, expected] of [
+    ['change', `${id}:old-spec`],
+    ['again', id]
   ] as const) {
     const [faulty, ...others] = [1, 2, 3, 4].map(() => {
       const s = new RunScript()
@@ -666,6 +666,6 @@ t.test('a deletion for an old spec has another id than a repeated deletion, and 
       learnReference(others.map(s => s.run())),
       faulty.run({ kind: 'old-list', step })
     )
-    t.strictSame([symptoms[0].id, symptoms[0].formerIds], expected, step)
+    t.equal(symptoms[0].id, expected, step)
   }
 })

@@ -258,14 +258,11 @@ t.test('the trace redacts copies of Secret values in other objects', async t => 
   })
 })
 
-t.test('an id from an earlier release still accepts its findings, with a notice if there are several', async t => {
-  const findings = ['a', 'b'].map(name =>
-    finding({ id: `crash:nil:${name}`, ids: [`crash:nil:${name}`], formerIds: ['crash:nil'] })
-  )
-  const { result, notFound, notices } = report({ findings }, { accepted: ['crash:nil'] })
+t.test('an id accepts a finding of several objects, with a notice that names the others', async t => {
+  const findings = [finding({ id: 'missing:a', ids: ['missing:a', 'missing:b'] })]
+  const { result, notFound, notices } = report({ findings }, { accepted: ['missing:b'] })
   t.strictSame([result, notFound], ['passed', []])
-  t.match(notices, ['The accepted id crash:nil covers 2 findings'])
-  t.equal(report({ findings }, { accepted: ['crash:nil:a'] }).findings.length, 1)
+  t.match(notices, ['The accepted id missing:b covers 1 finding, with missing:a'])
 })
 
 t.test('a pass says what was not tried, and how many differences were excused', async t => {

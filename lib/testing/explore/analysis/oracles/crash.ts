@@ -24,7 +24,7 @@ export const crashOracle: Oracle = ({ reference, normalized, step, phase, fault 
   const cured = startupExits
     .slice(reference.runs[0]?.startupExits?.length)
     .filter(exit => fault !== undefined && exit.step === step.name)
-  const note = { excuse: 'The operator exited at startup, and a restart cured that.', keepsId: fault !== 'read' }
+  const note = { excuse: 'The operator exited at startup, and a restart cured that.' }
   const notes = cured.map(exit => ({ ...exitSymptom(normalized, exit), ...note }))
   return [...findCrashSymptoms(reference, normalized, step, plan !== undefined), ...notes]
 }
@@ -36,9 +36,7 @@ function symptomOf({ names }: NormalizedRun, title: string, report: CrashReport 
   const id = symptomId('crash', cause.toLowerCase().slice(0, idLengthMax))
   const symptom = { oracle: 'crash', id, rank: 'process', title, line: line ?? title, mayHeal: false } as const
   const name = report?.functionName?.replace(/.*\//, '')
-  return name === undefined
-    ? symptom
-    : { ...symptom, id: symptomId(id, name), formerIds: [id], title: `${title} in ${name}` }
+  return name === undefined ? symptom : { ...symptom, id: symptomId(id, name), title: `${title} in ${name}` }
 }
 
 function exitSymptom(normalized: NormalizedRun, { output, signal, code }: OperatorExit): Symptom {

@@ -166,8 +166,7 @@ function checkTooManyDeletions(
 const asCausedByOldSpec = (symptom: Symptom): Symptom => ({
   ...symptom,
   id: `${symptom.id}:old-spec`,
-  title: `${symptom.title} for an old spec`,
-  formerIds: [symptom.id]
+  title: `${symptom.title} for an old spec`
 })
 
 /**

@@ -108,7 +108,6 @@ function describeFieldDifference(context: StepContext, difference: StateDifferen
   return {
     oracle: 'state',
     id: `${id}:${directionOf(difference)}`,
-    formerIds: [id],
     rank,
     title: fieldTitle(difference),
     line

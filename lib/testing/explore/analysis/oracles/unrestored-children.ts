@@ -40,8 +40,6 @@ export const driftOracle: Oracle = context => {
     : 'This may be intended: it does not watch its children, or a restart does not restore it either.'
   const category = isDeleted ? 'not-restored' : 'not-reverted'
   // Each kind of child needs its own watch.
-  const ids = { id: symptomId(category, child.resource), formerIds: [category], keepsId: isRestorable }
-  return [
-    { oracle: 'state', ...ids, rank: 'deaf', title, line, mayHeal: true, excuse: noteReason, difference: unrestored }
-  ]
+  const id = symptomId(category, child.resource)
+  return [{ oracle: 'state', id, rank: 'deaf', title, line, mayHeal: true, excuse: noteReason, difference: unrestored }]
 }

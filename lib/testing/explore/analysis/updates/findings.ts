@@ -94,11 +94,8 @@ function findingOf(sightings: readonly Sighting[], updatedKeys: ReadonlySet<stri
   const otherLines = distinct(({ symptom: { id, line } }) => (!shown.has(id) && shown.add(id) ? line : []))
   const times = status === 'finding' ? 2 : 1
   return {
-    ...{
-      id: lead.id,
-      ids: distinct(({ symptom }) => symptom.id),
-      formerIds: distinct(({ symptom }) => symptom.formerIds ?? [])
-    },
+    id: lead.id,
+    ids: distinct(({ symptom }) => symptom.id),
     ...{ verdict: status, oracle: lead.oracle, title: lead.title, step: verdict.step, run: verdict.run, change },
     lines: shorten(
       [...new Set([...lines.slice(0, linesMax - 1), ...otherLines, ...lines])],

@@ -179,7 +179,6 @@ function symptomOf(comparison: UpdateComparison, difference: StateDifference): D
   return {
     oracle: isRecovery ? 'recovery' : 'update',
     id: `${id}${suffix}`,
-    formerIds: suffix === '' ? [] : [id],
     cause: isRolloutStuck ? 'stuck rollout' : `${category}${suffix} ${cause}`,
     fieldCause,
     title: titles[category],
