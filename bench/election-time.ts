@@ -48,7 +48,7 @@ export const quantileOf = (values: readonly number[], share: number): number =>
   values.toSorted((a, b) => a - b)[Math.ceil(share * values.length) - 1] as number
 
 async function measureStore(): Promise<number[]> {
-  const { runtime, chaos, stop } = await startStore(timing)
+  const { runtime, inject, stop } = await startStore(timing)
   const addressOf = (index: number) => storeMembers[index] as Ref<StoreMemberProtocol>
   try {
     return await measureElections({
@@ -56,7 +56,7 @@ async function measureStore(): Promise<number[]> {
         const status = await runtime.call(addressOf(index), statusTimeoutMs, 'status')
         return status.ok && status.value.leader === addressOf(index)
       },
-      kill: index => chaos.kill(addressOf(index), {}),
+      kill: index => inject({ action: 'kill', targets: [addressOf(index)] }),
       restart: index => startMember(runtime, addressOf(index), timing)
     })
   } finally {

@@ -46,27 +46,27 @@ const measureOverHttps = (): Promise<Measurement[]> =>
   })
 
 async function measureByMessage(): Promise<Measurement[]> {
-  const { runtime, chaos, stop } = await startStore()
+  const { runtime, inject, stop } = await startStore()
   const injectors: Readonly<Record<string, (member: string) => Promise<unknown>>> = {
-    killed: member => chaos.kill(member, {}),
-    paused: member => chaos.pause(member, undefined),
-    'cut off': member => chaos.cut(machineOf(member), undefined)
+    killed: member => inject({ action: 'kill', targets: [member] }),
+    paused: member => inject({ action: 'pause', targets: [member] }),
+    'cut off': member => inject({ action: 'cut', targets: [machineOf(member)] })
   }
   const healers: typeof injectors = {
     killed: member => startMember(runtime, member),
-    paused: member => chaos.resume(member),
-    'cut off': () => chaos.heal(undefined, undefined)
+    paused: member => inject({ action: 'resume', targets: [member] }),
+    'cut off': () => inject({ action: 'heal', targets: [] })
   }
   try {
     const measurements: Measurement[] = []
-    for (const [faultName, inject] of Object.entries(injectors)) {
+    for (const [faultName, startFault] of Object.entries(injectors)) {
       const tookMs: number[] = []
       for (let round = 0; round < rounds; round++) {
         const leaderReply = await runtime.call(loadGenerator, timeoutMs, 'leader')
         if (!leaderReply.ok) throw new Error(leaderReply.error.detail)
         const { leader } = leaderReply.value
         const startMs = performance.now()
-        await inject(leader)
+        await startFault(leader)
         const written = await runtime.call(loadGenerator, timeoutMs, 'writtenWithout', { leader })
         if (!written.ok) throw new Error(written.error.detail)
         tookMs.push(performance.now() - startMs)

@@ -4,7 +4,8 @@
 import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
-import { Chaos } from '../lib/faults/threads/index.js'
+import { type Fault, Injector } from '../lib/faults/index.js'
+import { runSteps, ThreadsHost } from '../lib/faults/threads/index.js'
 import { ClusterRuntime } from '../lib/hosts/threads/index.js'
 import { machineOf, type Ref } from '../lib/runtime/actor/index.js'
 import type { MemberConfig } from '../lib/store/member/index.js'
@@ -15,7 +16,7 @@ export const loadGenerator = 'client-0/load' as string as Ref<LoadProtocol>
 
 export interface StoreRuntime {
   readonly runtime: ClusterRuntime
-  readonly chaos: Chaos
+  readonly inject: (fault: Fault) => Promise<unknown>
   readonly stop: () => Promise<void>
 }
 
@@ -42,13 +43,14 @@ export async function startStore(timing: Timing = {}): Promise<StoreRuntime> {
     await stop()
     throw error
   }
-  const chaos = new Chaos({
+  const host = new ThreadsHost({
     runtime,
     machines: [...storeMembers.map(machineOf), machineOf(loadGenerator)],
     supervisorOf: machine => `root/${machine}`,
     components: []
   })
-  return { runtime, chaos, stop }
+  const injector = new Injector(host)
+  return { runtime, inject: fault => runSteps(injector.inject(fault)), stop }
 }
 
 export const startMember = (runtime: ClusterRuntime, member: string, timing: Timing = {}): Promise<void> =>

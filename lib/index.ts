@@ -2,8 +2,7 @@
 
 import type { ExploreOptions, ExploreReport } from './testing/explore/runner/index.js'
 
-export * from './deprecated.js'
-export type { Fault, Fault as ChaosParams, FaultList, FaultRecord, Injected } from './faults/index.js'
+export type { Fault, FaultList, FaultRecord, Injected } from './faults/index.js'
 export type { Plugin as SchedulerPlugin } from './kubernetes/scheduler/index.js'
 export type { ExploreOptions, ExploreReport, ExploreStep } from './testing/explore/runner/index.js'
 export {

@@ -10,8 +10,7 @@ const stopTimeoutMs = 30_000
 const pollMs = 20
 
 export async function down(options: CommandOptions): Promise<void> {
-  // A cluster that runs an earlier release does not return `faults`.
-  const { pid, faults = [] } = await callCluster<{ pid: number; faults?: readonly FaultRecord[] }>(options, 'down', {})
+  const { pid, faults } = await callCluster<{ pid: number; faults: readonly FaultRecord[] }>(options, 'down', {})
   const untilMs = performance.now() + stopTimeoutMs
   while (await isRunning(options.dataDir, 1_000)) {
     if (performance.now() > untilMs)

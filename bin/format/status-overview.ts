@@ -39,14 +39,9 @@ export function renderOverview(status: ClusterStatusReport, width = 80, dataDir 
   const lines: [label: string, words: readonly string[]][] = [
     [
       'cluster',
-      [
-        id,
-        `up ${formatDuration(status.clusterUptimeMs ?? status.uptimeMs)}`,
-        `pid ${pid}`,
-        `${Math.round(memory.rssBytes / mib)} MiB`
-      ]
+      [id, `up ${formatDuration(status.clusterUptimeMs)}`, `pid ${pid}`, `${Math.round(memory.rssBytes / mib)} MiB`]
     ],
-    ['kubernetes', [status.kubernetesVersion ?? []].flat()],
+    ['kubernetes', [status.kubernetesVersion]],
     ['api', status.advertised === undefined ? [api] : [api, status.advertised]],
     // The endpoints stay on one line, so that the user can copy them.
     ['etcd', etcd.length === 0 ? [] : [etcd.join(',')]],
@@ -107,7 +102,7 @@ function remappedPorts({ actors }: ClusterStatus): readonly string[] {
 
 const nameIn = (address: string): string => address.slice(address.indexOf('/') + 1)
 
-function faultLines({ faults = [] }: ClusterStatus, width: number): string[] {
+function faultLines({ faults }: ClusterStatus, width: number): string[] {
   const lines = faults
     .slice(0, faultsMax)
     .map(({ id, text }) => truncateToWidth(toPrintableLine(`${id}: ${text}`), width))

@@ -15,8 +15,8 @@ export function renderStatus(status: ClusterStatusReport): string {
   const { machines, threads, actors, cuts } = status
   const sections = [
     [
-      `cluster      ${status.id}   pid ${status.pid}   up ${formatDuration(status.clusterUptimeMs ?? status.uptimeMs)}   ${Math.round(status.memory.rssBytes / mib)} MiB`,
-      ...(status.kubernetesVersion === undefined ? [] : [`kubernetes   ${status.kubernetesVersion}`]),
+      `cluster      ${status.id}   pid ${status.pid}   up ${formatDuration(status.clusterUptimeMs)}   ${Math.round(status.memory.rssBytes / mib)} MiB`,
+      `kubernetes   ${status.kubernetesVersion}`,
       `api          ${status.api}${status.advertised === undefined ? '' : `   ${status.advertised}`}`,
       ...(status.etcd.length === 0 ? [] : [`etcd         ${status.etcd.join(',')}`]),
       ...(status.keptIn === '' ? [] : [`stored in    ${status.keptIn}`]),
@@ -26,8 +26,8 @@ export function renderStatus(status: ClusterStatusReport): string {
       `leaders      ${[...leadersByComponent(status)]
         .map(([component, addresses]) => `${component} ${addresses.join(' and ')}`)
         .join(', ')}`,
-      ...(status.faults ?? []).map(({ id, text }) => `fault        ${toPrintableLine(`${id}: ${text}`)}`),
-      ...warningLines(status.faults ?? []).map(line => `             ${toPrintableLine(line)}`)
+      ...status.faults.map(({ id, text }) => `fault        ${toPrintableLine(`${id}: ${text}`)}`),
+      ...warningLines(status.faults).map(line => `             ${toPrintableLine(line)}`)
     ].join('\n'),
     formatTable(
       ['MACHINE', 'STATE', 'THREADS'],

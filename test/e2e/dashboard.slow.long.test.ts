@@ -93,13 +93,13 @@ t.test('a dashboard client receives cluster events, and can apply manifests and 
     until(description, async () => observer.records.find(matches))
   await waitForRecord('the stream reports a node', ({ key }) => key === 'minions/worker-1')
   const manifest = 'apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: made-here\n'
-  t.match(await performAction({ deed: 'apply', text: manifest }), { status: 200, text: /made-here/ })
+  t.match(await performAction({ action: 'apply', text: manifest }), { status: 200, text: /made-here/ })
   await waitForRecord(
     'the stream reports the new ConfigMap',
     ({ key, object }) => key === 'configmaps/default/made-here' && object !== null
   )
   const { killed, successor } = await replaceStoreLeader(async target => {
-    t.match(await performAction({ deed: 'kill', target, power: true }), { status: 200, text: /killed/ })
+    t.match(await performAction({ action: 'kill', targets: [target], power: true }), { status: 200, text: /killed/ })
   })
   await waitForRecord(
     'the stream reports the kill action',
@@ -110,7 +110,7 @@ t.test('a dashboard client receives cluster events, and can apply manifests and 
     ({ what, address, facts }) =>
       what === 'actor' && address === successor.address && facts.role === 'leader' && facts.term === successor.term
   )
-  t.hasStrict(await performAction({ deed: 'remove', key: 'configmaps/default/made-here' }), { status: 200 })
+  t.hasStrict(await performAction({ action: 'remove', key: 'configmaps/default/made-here' }), { status: 200 })
   await waitForRecord(
     'the stream reports the deletion',
     ({ key, object }) => key === 'configmaps/default/made-here' && object === null

@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import type { ChaosParams } from '../../lib/index.js'
+import type { Fault as WholeFault } from '../../lib/index.js'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
 import type { ClusterStatusReport } from '../../lib/kubernetes/health/index.js'
 import type { RunningCluster, StartOptions } from '../../lib/testing/index.js'
@@ -64,7 +64,7 @@ const schedulingWork = applyWork(
 )
 const podWorkOn = (nodeName: string): Work => applyWork(pod({ nodeName }), ({ status }) => status.phase === 'Running')
 
-type Fault = Omit<ChaosParams, 'targets'>
+type Fault = Omit<WholeFault, 'targets'>
 const killAndPauseFaults: readonly Fault[] = [
   { action: 'kill', stayDown: true },
   { action: 'kill', forMs: downMs },

@@ -1,5 +1,4 @@
-// Tests compatibility with released versions. Their exports and commands must still exist, and their data must open
-// without loss.
+// Tests that the data of every release opens without loss.
 //
 // `released/` has a folder for each release, named after its commit. It holds a data directory and a saved snapshot of
 // the same cluster, which had three store members and two nodes, and was stopped cleanly. The keys belong to a
@@ -20,47 +19,16 @@ import t, { type Test } from 'tap'
 import * as kabuki from '../../lib/index.js'
 import { kubernetesVersions, latestVersion } from '../../lib/kubernetes/feature-gates/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
-import * as actors from '../../lib/tools/user-actors/entry-point/index.js'
 import { skipUnlessLong } from '../support/long.js'
 import { command, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
 
 const releasesDir = fileURLToPath(new URL('../../../test/e2e/released/', import.meta.url))
 const read = (file: string): Buffer => readFileSync(path.join(releasesDir, file))
 const readList = (file: string): string[] => read(file).toString().trim().split(/[,\n]/)
-/** The releases whose fixtures also list the fields of `kabuki status` and the exports of `kabuki/actors`. */
+/** The releases whose cluster has a third node that was added. */
 const recentReleases = ['9facf667', '45ac9b6c', '6d35497b8', '24a4cc5bf'] as const
 const laterReleases = ['f9b3146d', ...recentReleases] as const
 const longTestOptions = { timeout: 300_000, skip: skipUnlessLong }
-const baseExports =
-  'Chaos ClusterClock Codec Journal NotRunning Runtime callControl canListen claimAddresses claimDataDir controlSocketPath ensurePki freePort ' +
-  'noFaults nodeAddress podCidr readFacts resumeClusterMs runWorker scaleMax serveControl serviceCidr syncedBytes undoUnsynced writeFacts writeKubeconfig'
-
-t.test('every name that a release exported is still exported', async t => {
-  for (const name of [
-    ...baseExports.split(' '),
-    ...laterReleases.flatMap(release => readList(`${release}/exports.txt`))
-  ])
-    t.ok(name in kabuki, name)
-  for (const name of recentReleases.flatMap(release => readList(`${release}/exports-actors.txt`)))
-    t.ok(name in actors, name)
-})
-
-t.test('every released command and flag still exists', longTestOptions, async t => {
-  const lines = [...new Set(laterReleases.flatMap(release => readList(`${release}/commands.txt`)))]
-  for (const name of lines.filter(line => !line.includes(' --'))) {
-    const args = name === 'kabuki' ? [] : name.split(' ')
-    const { stdout } = await runNode([command, ...args, '--help'])
-    // A "|" follows the name if the command has an alias.
-    t.match(stdout, new RegExp(`^${['Usage: kabuki', ...args].join(' ')}[ |]`), name)
-    const flags = lines.filter(line => line.startsWith(`${name} --`)).map(line => line.slice(name.length + 1))
-    const flagsInHelp: readonly string[] = stdout.match(/--[\w-]+/g) ?? []
-    t.strictSame(
-      flags.filter(flag => !flagsInHelp.includes(flag)),
-      [],
-      `${name} still has all its released flags`
-    )
-  }
-})
 
 async function startWithData(
   t: Test,
@@ -273,20 +241,9 @@ t.test(
   }
 )
 
-/** Returns the path of every field in jq notation, such as `.actors[].state`. */
-function listFieldPaths(value: unknown, prefix = ''): string[] {
-  if (typeof value !== 'object' || value === null) return [prefix]
-  return [
-    prefix,
-    ...Object.entries(value).flatMap(([name, child]) =>
-      listFieldPaths(child, Array.isArray(value) ? `${prefix}[]` : `${prefix}.${name}`)
-    )
-  ]
-}
-
 for (const release of recentReleases) {
   t.test(
-    `a data directory of release ${release} opens with its volumes, its added node and all status fields`,
+    `a data directory of release ${release} opens with its volumes and its added node`,
     { timeout: 300_000, skip: release === '45ac9b6c' && skipUnlessLong },
     async t => {
       const cluster = await startFromDataDir(t, release)
@@ -296,16 +253,6 @@ for (const release of recentReleases) {
       t.hasStrict(
         status.actors.find(({ address }) => address === 'worker-3/kubelet'),
         { state: 'running' }
-      )
-      await until(
-        'the status has every field',
-        async () => {
-          const fields = new Set(listFieldPaths(JSON.parse(await cluster.kabukiOk('status', '-o', 'json'))))
-          const missing = readList(`${release}/status-fields.txt`).filter(field => !fields.has(field))
-          if (missing.length > 0) throw new Error(`it lacks ${missing.join(', ')}`)
-          return true
-        },
-        60_000
       )
     }
   )

@@ -1,7 +1,7 @@
 // A test actor that runs many ConfigMap watches over actor messages, as cluster components do, and reports what each
 // watcher saw. This module is also an actor catalog, which adds the test actor to the built-in ones.
 
-import type { RosterModule } from '../../lib/hosts/threads/index.js'
+import type { ClusterCatalog } from '../../lib/hosts/threads/index.js'
 import { ApiClient, type ApiRef, resources } from '../../lib/kubernetes/client/index.js'
 import type { ApiObject } from '../../lib/kubernetes/object/index.js'
 import { type Actor, type AnyActor, type Flow, sleep } from '../../lib/runtime/actor/index.js'
@@ -127,7 +127,7 @@ function recordEvents(watcher: Watcher, text: string, violations: string[]): voi
 
 const builtinCatalogUrl = new URL('../../bundle/roster.js', import.meta.url).href
 
-export const load: RosterModule['load'] = async name =>
+export const load: ClusterCatalog['load'] = async name =>
   name === 'watching'
     ? (watcherActor as unknown as AnyActor)
-    : ((await import(builtinCatalogUrl)) as RosterModule).load(name)
+    : ((await import(builtinCatalogUrl)) as ClusterCatalog).load(name)

@@ -1,8 +1,6 @@
 // Faults for any actors on threads: kills, pauses, links, clocks and disks. A cluster adds the Kubernetes faults.
 
 export type { ComponentFaults } from './component-faults.js'
-export { Chaos, type KillOptions } from './deprecated-chaos-class.js'
-export type { ChaosOptions } from './deprecated-chaos-options.js'
 export { type ConditionAppliers, ThreadsHost } from './injector-backend.js'
 export { runSteps } from './real-time-generator-runner.js'
 export type { Targets, ThreadsHostOptions } from './targets.js'

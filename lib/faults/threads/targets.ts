@@ -2,7 +2,6 @@
 // to it.
 
 import { machineOf } from '../../runtime/actor/index.js'
-import { firstNames } from '../../runtime/std/index.js'
 import type { ActorPlacement, Runtime } from '../../runtime/threads/index.js'
 import type { PlacedComponent } from '../index.js'
 
@@ -43,8 +42,6 @@ interface TargetIndex {
   readonly onMachine: ReadonlyMap<string, readonly ActorPlacement[]>
   readonly inThread: ReadonlyMap<string, readonly ActorPlacement[]>
 }
-
-const listedMax = 12
 
 export class Targets {
   readonly #options: ThreadsHostOptions
@@ -100,20 +97,6 @@ export class Targets {
     if (this.isComponent(component) || machineOf(parent) !== machineOf(address) || machineOf(address) === 'root')
       return { address, thread }
     return actor === 'controller' ? { address, thread, manager: parent } : { address, thread, parent }
-  }
-
-  /**
-   * Returns the links in both directions, as `from>to`, between two machines or between one and all others. Throws if a
-   * machine does not exist.
-   */
-  ways(a: string, b: string | undefined): string[] {
-    const machines = this.machines()
-    for (const name of [a, b]) {
-      if (name !== undefined && !machines.includes(name))
-        throw new Error(`there is no machine ${JSON.stringify(name)}: ${formatNames(machines)}`)
-    }
-    const others = (b === undefined ? machines : [b]).filter(machine => machine !== a)
-    return others.flatMap(other => [`${a}>${other}`, `${other}>${a}`])
   }
 
   /** Registers controllers, so that they can be targeted before they have started. */
@@ -182,6 +165,3 @@ function groupBy(
     if (groups.get(keyOf(component))?.push(component) === undefined) groups.set(keyOf(component), [component])
   return groups
 }
-
-/** Lists only the first few names, which is enough to show the pattern. */
-const formatNames = (names: readonly string[]): string => firstNames(names, listedMax)

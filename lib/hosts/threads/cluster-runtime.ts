@@ -10,9 +10,7 @@ import {
   firewallName,
   hostNetworkName,
   movedListenersPrefix,
-  Network,
   natName,
-  setFirewall,
   trafficName
 } from '../../io/network/index.js'
 import {
@@ -24,19 +22,15 @@ import {
   noFirewall,
   type PodTraffic
 } from '../../io/sockets/index.js'
-import { machineOf } from '../../runtime/actor/index.js'
 import {
   type ActorCatalog,
   linkConditionsOf,
   type NetworkFaults,
-  type PortLoader,
-  type PortServices,
   type PortTable,
   Runtime,
   type RuntimeOptions,
   runWorker
 } from '../../runtime/threads/index.js'
-import { wipeDisk } from './data-dir.js'
 import { FaultyVolumes } from './faulty-volumes.js'
 import { ports } from './io-port-adapters.js'
 
@@ -63,25 +57,9 @@ export class ClusterRuntime extends Runtime {
     return new ClusterRuntime(options, { portsOf, memoryBytes: addressTableBytes, workerUrl }).open()
   }
 
-  // Earlier releases exported this class with these methods.
-  readonly threadsOf = (machine: string): string[] => this.where.threadsOf(machine)
-  readonly actorsIn = (thread: string): string[] => [...(this.where.named(thread)?.actors.keys() ?? [])]
-  readonly hasThread = (name: string): boolean => this.where.named(name) !== undefined
-  readonly restartsOf = (actor: string): number => this.where.restartsOf(actor)
-  readonly wipe = (machine: string): void => wipeDisk(this.dataDir, machine)
-  /** Returns the machine's actors that run in a thread that does not belong to this machine. */
-  readonly lodgersOf = (machine: string): string[] =>
-    this.where.parts
-      .filter(component => machineOf(component.address) === machine && machineOf(component.thread) !== machine)
-      .map(component => component.address)
-
   useKernel(kernel: KernelRules): void {
     this.kernel = kernel
     this.addresses.route()
-  }
-
-  fence(firewall: Firewall): Promise<void> {
-    return setFirewall(this, firewall)
   }
 
   override async setFaults(faults: NetworkFaults): Promise<void> {
@@ -139,59 +117,12 @@ export class ClusterRuntime extends Runtime {
   }
 }
 
-export interface RosterModule extends ActorCatalog {
+export interface ClusterCatalog extends ActorCatalog {
   /** Custom I/O ports by kind. They add to or replace the built-in ones. */
-  readonly ports?: Readonly<Record<string, PortLoader<LegacyPortServices>>>
+  readonly ports?: PortTable
 }
 
-const portsOf = ({ ports: customPorts = {} }: RosterModule): PortTable => ({
-  ...ports,
-  ...Object.fromEntries(Object.entries(customPorts).map(([kind, load]) => [kind, adaptLegacyLoader(load)]))
-})
+const portsOf = (catalog: ClusterCatalog): PortTable => ({ ...ports, ...catalog.ports })
 
 /** Call this once, from the entry module of the worker thread. */
-export const runClusterWorker = (catalog: RosterModule | Promise<RosterModule>): void => runWorker(catalog, portsOf)
-
-/**
- * For compatibility with earlier releases, the custom I/O ports of an actor catalog also receive the address table and
- * the firewall in their services.
- */
-type LegacyPortServices = PortServices & {
-  readonly addresses: AddressTable
-  readonly fences: Firewall
-  readonly directory: { fence(firewall: Firewall): Promise<void> }
-}
-
-function adaptLegacyLoader(load: PortLoader<LegacyPortServices>): PortLoader {
-  const loader = async () => {
-    const createPort = await load()
-    return (services: PortServices) => createPort(toLegacyServices(services))
-  }
-  return Object.assign(loader, load) // This copies the `isImmediate` marker.
-}
-
-function toLegacyServices(services: PortServices): LegacyPortServices {
-  const { dataDir, published, portMemory, clock, directory } = services
-  const network = new Network(services)
-  return {
-    ...{ dataDir, published, portMemory, clock, addresses: network.addresses },
-    journal: owner => services.journal(owner),
-    clusterMsOf: machine => services.clusterMsOf(machine),
-    onFaults: listener => services.onFaults(listener),
-    onPause: listener => services.onPause(listener),
-    after: (ms, callback) => services.after(ms, callback),
-    log: (address, event, fields) => services.log(address, event, fields),
-    directory: {
-      publish: (name, value) => directory.publish(name, value),
-      setChildPaused: (address, isPaused) => directory.setChildPaused(address, isPaused),
-      recollect: progress => directory.recollect(progress),
-      fence: firewall => setFirewall(directory, firewall)
-    },
-    get faults() {
-      return services.faults
-    },
-    get fences() {
-      return network.firewall
-    }
-  }
-}
+export const runClusterWorker = (catalog: ClusterCatalog | Promise<ClusterCatalog>): void => runWorker(catalog, portsOf)

@@ -14,7 +14,7 @@ export {
 } from './bundle-urls.js'
 export { Cluster, ClusterStopped } from './cluster.js'
 export type { ClusterOptions } from './cluster-options.js'
-export { ClusterRuntime, type RosterModule, runClusterWorker } from './cluster-runtime.js'
+export { type ClusterCatalog, ClusterRuntime } from './cluster-runtime.js'
 export type { ControllerChanged } from './control/add-remove-controllers.js'
 export type { NodeChanged, NodeOptions } from './control/add-remove-nodes.js'
 export { advanceClockInSteps, type ClockParams, type ClockResponse } from './control/advance-clock.js'
@@ -35,7 +35,6 @@ export type { MembersParams, ReplacementProgress, ReplaceParams } from './contro
 export type { SettleParams, SettleReply } from './control/wait-until-idle.js'
 export type { FirstWrite } from './control/write-recovery-time.js'
 export {
-  type ClusterFacts,
   claimDataDir,
   holdDataDir,
   readFacts,
@@ -46,13 +45,6 @@ export { addDataDirToCommands, dataDirDefault, kabukiCommand, quoteShellArg } fr
 export { type ClaimedPort, canListen, claimFreePort, claimPort, freePort } from './free-port.js'
 export { checkMounts } from './host-mount-validation.js'
 export { versionInEnvironment, versionToStart } from './kubernetes-version.js'
-export {
-  type ClaimedAddresses,
-  claimAddresses,
-  hasFullLoopbackRange,
-  nodeAddress,
-  podCidr,
-  serviceCidr
-} from './loopback-ranges.js'
+export { hasFullLoopbackRange } from './loopback-ranges.js'
 export { readKubeconfig, writeKubeconfig } from './pki/kubeconfig.js'
-export { certifyServer, ensurePki, issueClientCertificate, type Pki } from './pki/pki.js'
+export { ensurePki, issueClientCertificate, type Pki } from './pki/pki.js'

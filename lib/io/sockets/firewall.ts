@@ -7,7 +7,6 @@
 import { isInRange, isIpv4, parseIp, parseIpRange } from '../../runtime/std/index.js'
 import type { SocketAddress, Transport } from './protocol.js'
 
-/** The field names are part of the released `Runtime.fence` API. */
 export interface Firewall {
   readonly gates: readonly FirewallRule[]
   /** The isolated pods, by address. */

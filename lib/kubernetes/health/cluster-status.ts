@@ -6,7 +6,7 @@ import type { NetworkStatus } from '../network/index.js'
 export interface ClusterStatus {
   readonly id: string
   readonly pid: number
-  readonly kubernetesVersion?: string // This is absent if an earlier kabuki release started the cluster.
+  readonly kubernetesVersion: string
   readonly dataDir: string
   readonly kubeconfig: string
   readonly api: string
@@ -20,8 +20,8 @@ export interface ClusterStatus {
   /** The kabuki processes in this cluster. Absent if its keys were never exported. */
   readonly members?: readonly MemberLine[]
   readonly uptimeMs: number
-  /** The uptime on the cluster's clock. Absent if an earlier release started the cluster. */
-  readonly clusterUptimeMs?: number
+  /** The uptime on the cluster's clock. */
+  readonly clusterUptimeMs: number
   readonly clusterTime: string // The time on the cluster clock, in RFC 3339 format.
   readonly timeScale: number
   readonly memory: { readonly rssBytes: number }
@@ -35,15 +35,15 @@ export interface ClusterStatus {
    * release started the cluster.
    */
   readonly actingLeaders?: Readonly<Record<string, readonly string[]>>
-  readonly faults?: readonly FaultLine[] // The active faults. Absent if an earlier release started the cluster.
+  readonly faults: readonly FaultLine[] // The active faults.
   readonly cuts: readonly string[] // The cut links, as `from>to`.
   /**
    * The jitter and the rates of loss, duplication and reordering of each link, keyed by `from>to`. This is absent when
    * `slowMs` is.
    */
   readonly noise?: Readonly<Record<string, Omit<LinkCondition, 'cut' | 'delayMs'>>>
-  /** The added delay of each link, keyed by `from>to`. This is absent if an earlier release started the cluster. */
-  readonly slowMs?: Readonly<Record<string, number>>
+  /** The added delay of each link, keyed by `from>to`. */
+  readonly slowMs: Readonly<Record<string, number>>
 }
 
 export interface MemberLine {

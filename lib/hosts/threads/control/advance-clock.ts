@@ -13,7 +13,7 @@ export interface ClockParams {
   readonly scale?: number
 }
 
-/** Earlier releases omit the optional fields. */
+/** Only the response to an advance has its outcome. */
 export interface ClockResponse extends Partial<AdvanceOutcome> {
   readonly clusterTime: string
   readonly timeScale: number

@@ -128,7 +128,6 @@ export async function handleControlRequest(
     case 'exec':
     case 'perform':
       return handleClientRequest(cluster, method, params)
-    case 'emptyWrite': // The `--wait` of earlier releases calls this, and ignores the response.
     case 'firstWrite':
       return (await import('./write-recovery-time.js')).firstWriteAfter(cluster, params as { readonly id?: string })
     case 'ready':

@@ -2,7 +2,6 @@
 // data directory and is accessible only to its owner. The main thread serves it, so it works while the apiserver is
 // down.
 
-import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'
 import type * as net from 'node:net'
 import * as os from 'node:os'
@@ -34,19 +33,15 @@ const needsLink = (socket: string): boolean => hasUnixSockets && !fitsSocketPath
 
 /**
  * Returns the path of the socket, which is normally in the data directory. If that path is too long for a socket, a
- * running cluster puts a symlink there, and its target is returned. Without the symlink, this returns the path that
- * earlier releases used, unless another user owns that file.
+ * running cluster puts a symlink there, and its target is returned. Without the symlink, no cluster runs, and this
+ * returns a path at which nothing can listen.
  */
 export function controlSocketPath(dataDir: string): string {
   const defaultPath = defaultSocketPath(dataDir)
   const linked = readSocketLink(defaultPath)
   if (linked !== undefined) return linked
   if (!needsLink(defaultPath) || (fs.existsSync(defaultPath) && fs.lstatSync(defaultPath).isFile())) return defaultPath
-  const legacyPath = temporarySocketPath(
-    `kabuki-${createHash('sha256').update(defaultPath).digest('hex').slice(0, 16)}.sock`
-  )
-  const owner = fs.lstatSync(legacyPath, { throwIfNoEntry: false })?.uid
-  return owner === undefined || owner === process.getuid?.() ? legacyPath : path.join(os.devNull, 'control.sock')
+  return path.join(os.devNull, 'control.sock')
 }
 
 /** Returns whether this is a temporary folder that was created only to hold a control socket. */
@@ -78,7 +73,7 @@ export async function serveControlInDataDir(
   const pattern = path.dirname(temporarySocketPath(`${folderPrefix}XXXXXX/control.sock`))
   const socket = path.join(fs.mkdtempSync(pattern.slice(0, -'XXXXXX'.length)), 'control.sock')
   try {
-    fs.symlinkSync(socket, defaultPath) // Earlier releases understand a symlink, but not an address file.
+    fs.symlinkSync(socket, defaultPath)
   } catch {
     fs.rmdirSync(path.dirname(socket))
     return serveControl(defaultPath, handle)

@@ -110,8 +110,8 @@ export interface RecordedHistory {
 }
 
 export interface AdvanceResult {
-  /** What could not follow the clock. A cluster of an earlier release does not report that. */
-  readonly warnings?: readonly string[]
+  /** What could not follow the clock. */
+  readonly warnings: readonly string[]
 }
 
 export interface ContainerCommand {

@@ -15,17 +15,14 @@ export async function watchForDisturbance(
   target: Pick<TargetCluster, 'call'>,
   signal: AbortSignal
 ): Promise<FindDisturbance> {
-  // A running cluster of an earlier release does not know this request.
   const readCrashes = () =>
-    target.call({ method: 'crashes', params: {} }).catch(() => ({ count: 0 })) as Promise<{
-      count: number
-      latest?: string
-    }>
+    target.call({ method: 'crashes', params: {} }) as Promise<{ count: number; latest?: string }>
   const before = await readCrashes()
   const listOverloads = watchForOverload(signal)
   return async ({ fromMs = 0, untilMs = Number.POSITIVE_INFINITY } = {}) => {
     const overload = listOverloads().findLast(one => one.untilMs >= fromMs && one.fromMs <= untilMs)
-    const { count, latest } = await readCrashes()
+    // If the cluster is gone, the run reports that itself.
+    const { count, latest } = await readCrashes().catch(() => before)
     if (count > before.count) return `a component of kabuki crashed (${latest})`
     return overload && `this machine was too busy (kabuki ${overload.text})`
   }

@@ -26,7 +26,7 @@ export const isActionName = (name: unknown): boolean =>
 /** Validates untrusted input. Returns the action or an error message. */
 export function readAction(value: unknown): Action | string {
   if (typeof value !== 'object' || value === null) return 'an action must be an object'
-  const fields: Fields = 'deed' in value ? fromLegacyFormat(value) : (value as Fields)
+  const fields = value as Fields
   const { action } = fields
   if (!isActionName(action)) return `unknown action ${JSON.stringify(action)}`
   if (isRaftActionName(action)) return readRaftAction(action, fields)
@@ -47,16 +47,6 @@ function parseObjectAction(action: ObjectAction['action'], { text, key, replicas
     ? `the text is too large: the limit is ${textLengthMax / 1024} KiB`
     : { action, text }
 }
-
-/**
- * Converts the released request format of the dashboard's route, such as
- * `{ deed: 'cut', target: 'worker-1', other: 'control-0' }`.
- */
-const fromLegacyFormat = ({ deed, target, other, ...rest }: Fields): Fields => ({
-  ...rest,
-  action: deed,
-  targets: [target, other].filter(name => name !== undefined && name !== '')
-})
 
 function tryReadFault(fields: Fields): Fault | string {
   try {

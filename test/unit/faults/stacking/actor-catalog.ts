@@ -1,7 +1,7 @@
 // A probe actor that shows the effects of faults on itself and on its links, clock and disk, and a supervisor for it.
 
 import { supervisorOf } from '../../../../actors/supervisor.js'
-import type { RosterModule } from '../../../../lib/hosts/threads/index.js'
+import type { ClusterCatalog } from '../../../../lib/hosts/threads/index.js'
 import { disk } from '../../../../lib/io/disk/index.js'
 import { type Actor, type AnyActor, ask, type Ref } from '../../../../lib/runtime/actor/index.js'
 
@@ -34,4 +34,5 @@ export const supervisor = supervisorOf(() => probe as unknown as AnyActor) as un
 /** The supervisor restarts actors immediately and never gives up. */
 export const policy = { firstDelayMs: 1, delayMsMax: 1, restartsMax: 1_000_000 }
 
-export const load: RosterModule['load'] = async name => (name === 'probe' ? (probe as unknown as AnyActor) : supervisor)
+export const load: ClusterCatalog['load'] = async name =>
+  name === 'probe' ? (probe as unknown as AnyActor) : supervisor

@@ -1,6 +1,7 @@
 // An actor catalog with a custom I/O port that reports its thread's view of the address table and the firewall.
 
-import type { RosterModule } from '../../../../lib/index.js'
+import type { ClusterCatalog } from '../../../../lib/hosts/threads/index.js'
+import { Network, setFirewall } from '../../../../lib/io/network/index.js'
 import { type AnyActor, ask } from '../../../../lib/runtime/actor/index.js'
 
 const kind = { name: 'own' }
@@ -18,15 +19,18 @@ const client: AnyActor = {
   }
 }
 
-export const load: RosterModule['load'] = async () => client
+export const load: ClusterCatalog['load'] = async () => client
 
-export const ports: RosterModule['ports'] = {
+export const ports: ClusterCatalog['ports'] = {
   own: async () => services => () => ({
     name: kind.name,
     init: () => undefined,
     on: {
-      look: () => [services.addresses.machineOf('127.9.1.5'), Object.keys(services.fences.pods)],
-      fence: (_ctx, _state, firewall) => void services.directory.fence(firewall)
+      look: () => {
+        const { addresses, firewall } = new Network(services)
+        return [addresses.machineOf('127.9.1.5'), Object.keys(firewall.pods)]
+      },
+      fence: (_ctx, _state, firewall) => void setFirewall(services.directory, firewall)
     }
   })
 }

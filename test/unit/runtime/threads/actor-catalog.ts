@@ -3,7 +3,7 @@
 
 import { existsSync } from 'node:fs'
 import { supervisorOf } from '../../../../actors/supervisor.js'
-import type { RosterModule } from '../../../../lib/hosts/threads/index.js'
+import type { ClusterCatalog } from '../../../../lib/hosts/threads/index.js'
 import { tracePort } from '../../../../lib/io/trace/index.js'
 import {
   type Actor,
@@ -195,7 +195,7 @@ const extraActors: Readonly<Record<string, unknown>> = {
   supervisor: supervisorOf(name => ({ name, init: () => undefined, on: {} }))
 }
 
-export const load: RosterModule['load'] = async name =>
+export const load: ClusterCatalog['load'] = async name =>
   (extraActors[name] as AnyActor | undefined) ?? castRoster.load(name)
 
-export const ports: RosterModule['ports'] = { ...castRoster.ports, bomb: async () => () => bombPort }
+export const ports: ClusterCatalog['ports'] = { ...castRoster.ports, bomb: async () => () => bombPort }

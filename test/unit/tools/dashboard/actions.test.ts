@@ -64,17 +64,16 @@ t.test('every fault in the catalogue is offered, and only for targets that it ca
   )
 })
 
-t.test('the action route accepts both the current and the originally released request format', async t => {
+t.test('the action route accepts faults and actions on objects', async t => {
   const cut = { action: 'cut', targets: ['a', 'b'] }
-  t.strictSame(readAction({ deed: 'cut', target: 'a', other: 'b' }), cut)
   t.strictSame(readAction({ ...cut, for: '2s' }), { ...cut, forMs: 2_000 })
-  t.strictSame(readAction({ deed: 'kill', target: 'a', power: false, stayDown: true }), {
+  t.strictSame(readAction({ action: 'kill', targets: ['a'], power: false, stayDown: true }), {
     action: 'kill',
     targets: ['a'],
     stayDown: true
   })
-  t.strictSame(readAction({ deed: 'heal' }), { action: 'heal', targets: [] })
-  t.strictSame(readAction({ deed: 'remove', key: 'pods/default/a' }), { action: 'remove', key: 'pods/default/a' })
+  t.strictSame(readAction({ action: 'heal' }), { action: 'heal', targets: [] })
+  t.strictSame(readAction({ action: 'remove', key: 'pods/default/a' }), { action: 'remove', key: 'pods/default/a' })
   t.match(readAction({ ...cut, colour: 'red' }), /cut has no option colour/)
 })
 

@@ -161,7 +161,7 @@ t.test("the dashboard checks each request's token, host, origin, method and body
     [`${home}trace?for=x`, {}, 400, /"for" must be/],
     [`${home}deed`, { method: 'POST', fault: 'too large' }, 413, /too large/],
     [`${home}deed`, { method: 'POST', body: Buffer.from('{') }, 400, /a JSON object/],
-    [`${home}deed`, { method: 'POST', body: Buffer.from('{"deed":"fly"}') }, 400, /unknown action "fly"/],
+    [`${home}deed`, { method: 'POST', body: Buffer.from('{"action":"fly"}') }, 400, /unknown action "fly"/],
     [
       `${home}deed`,
       { method: 'POST', body: Buffer.from('{"action":"drop","targets":["a","b"]}') },
@@ -345,7 +345,7 @@ t.test('a client that stops reading gets only one chunk and does not block other
 t.test('a dashboard action is sent as a kabuki chaos request, and its result is returned', async t => {
   const post = (action: object) =>
     fetchResponse(`/${token}/deed`, { method: 'POST', body: Buffer.from(JSON.stringify(action)) })
-  t.hasStrict(await post({ deed: 'kill', target: 'control-0/store', power: true }), {
+  t.hasStrict(await post({ action: 'kill', targets: ['control-0/store'], power: true }), {
     status: 200,
     text: 'killed it\n'
   })
@@ -354,8 +354,8 @@ t.test('a dashboard action is sent as a kabuki chaos request, and its result is 
     method: 'chaos',
     params: { action: 'kill', targets: ['control-0/store'], power: true }
   })
-  t.hasStrict(await post({ deed: 'slow', target: 'a', other: 'b', delayMs: 50 }), { status: 200 })
+  t.hasStrict(await post({ action: 'slow', targets: ['a', 'b'], delayMs: 50 }), { status: 200 })
   t.hasStrict(controlCalls.at(-1).params, { action: 'slow', targets: ['a', 'b'], delayMs: 50 })
-  t.hasStrict(await post({ deed: 'pause', target: 'nobody' }), { status: 409, text: 'there is no nobody\n' })
-  t.match(await post({ deed: 'remove', key: 'pods/default/none' }), { status: 422, text: /none does not exist/ })
+  t.hasStrict(await post({ action: 'pause', targets: ['nobody'] }), { status: 409, text: 'there is no nobody\n' })
+  t.match(await post({ action: 'remove', key: 'pods/default/none' }), { status: 422, text: /none does not exist/ })
 })
