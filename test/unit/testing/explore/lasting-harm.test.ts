@@ -35,17 +35,17 @@ t.test('a child that only a restart repairs is a finding if the operator claims 
     return resultOf(plan, s => [change(s), s.restart(), s.operator.put(key, { data: null })], watched)
   }
   t.equal(drift('edit', 'owned'), 'finding not-reverted:configmaps')
-  t.equal(drift('edit', 'owned', ['services']), 'note not-reverted:configmaps')
-  t.equal(drift('edit', 'shared'), 'note not-reverted:configmaps')
+  t.equal(drift('edit', 'owned', ['services']), 'note note:not-reverted:configmaps')
+  t.equal(drift('edit', 'shared'), 'note note:not-reverted:configmaps')
   t.equal(drift('delete', 'shared'), 'finding not-restored:configmaps')
-  t.equal(drift('delete', 'lock'), 'note not-restored:configmaps')
+  t.equal(drift('delete', 'lock'), 'note note:not-restored:configmaps')
 })
 
 const exit = { step: 'create', user: 'operator', code: 1, signal: null, output: '' }
 
 t.test('an exit at startup is a note, unless the operator goes on exiting', async t => {
   const exiting = (facts: object) => resultOf({ kind: 'kill' }, s => Object.assign(s.facts, facts))
-  t.equal(exiting({ startupExits: [exit] }), 'note crash:exit')
+  t.equal(exiting({ startupExits: [exit] }), 'note note:crash:exit')
   t.equal(exiting({ startupExits: [exit, exit], exits: [exit] }), 'finding crash:exit')
 })
 
