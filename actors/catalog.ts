@@ -48,8 +48,8 @@ const loaded = new Map<string, AnyActor>()
 
 export const actorNames: readonly string[] = Object.keys(loaders)
 
-/** The actor name `judge:URL` means a plugin host for the user's scheduler plugin at that URL. */
-const pluginHostPrefix = 'judge:'
+/** The actor name `scheduler-plugin:URL` means a plugin host for the user's scheduler plugin at that URL. */
+const pluginHostPrefix = 'scheduler-plugin:'
 /** The actor name `reconciler:URL` means a reconciler for the user's compiled controller at that URL. */
 const reconcilerPrefix = 'reconciler:'
 

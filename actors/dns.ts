@@ -65,7 +65,7 @@ export const dns: Actor<ClusterDnsProtocol, DnsArgs, DnsState> = {
       const localSource = isolated.sourceFor(query.client, source)
       const local = localSource && resolveClusterName(query, localSource)
       const response = local?.status === 'NOERROR' ? local : resolveClusterName(query, source)
-      return shouldForward(query, response) ? { ...response, isForeign: true } : response
+      return shouldForward(query, response) ? { ...response, isExternal: true } : response
     }
   },
   settled(ctx, state) {

@@ -47,7 +47,7 @@ export const pluginHostOf = (plugin: Plugin): Actor<PluginHostProtocol, PluginHo
       }
     }
   return {
-    name: 'judge', // This name must stay, because the traces and topologies of released versions contain it.
+    name: 'scheduler-plugin',
     init(ctx, { apiservers }) {
       const client = new ApiClient(ctx, { apiservers, fieldManager: 'kube-scheduler' })
       const core = new Scheduler({ random: ctx.random, profiles: [] })

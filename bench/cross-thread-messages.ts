@@ -23,7 +23,7 @@ const numericFlag = (flag: string, fallback: number): number => {
 }
 
 export async function measureWire(rounds: number): Promise<BenchmarkResult[]> {
-  const runtime = await ClusterRuntime.start({ rosterUrl: new URL('./cross-thread-actors.js', import.meta.url).href })
+  const runtime = await ClusterRuntime.start({ catalogUrl: new URL('./cross-thread-actors.js', import.meta.url).href })
   await runtime.startActor(driver, 'driver', undefined, driver)
   await runtime.startActor(peer, 'peer', undefined, peer)
   const baseline = new WireBaseline()

@@ -27,7 +27,7 @@ export async function startStore(timing: Timing = {}): Promise<StoreRuntime> {
   const bundle = new URL('../bundle/', import.meta.url)
   const runtime = await ClusterRuntime.start({
     dataDir,
-    rosterUrl: new URL('./store-load.js', import.meta.url).href,
+    catalogUrl: new URL('./store-load.js', import.meta.url).href,
     workerUrl: actor =>
       new URL(actor === 'store' ? 'thread-store.cjs' : '../lib/hosts/threads/worker-main.js', bundle).href
   })

@@ -204,7 +204,7 @@ function* watcher(
 export async function loadActor(name: string): Promise<AnyActor> {
   if (name === 'load') return load as unknown as AnyActor
   const productCatalog: { load(actor: string): Promise<AnyActor> } = await import(
-    new URL('../bundle/roster.js', import.meta.url).href
+    new URL('../bundle/catalog.js', import.meta.url).href
   )
   return productCatalog.load(name)
 }

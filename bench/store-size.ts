@@ -154,7 +154,7 @@ async function measureStartup(dataDir: string): Promise<{ seconds: number; cpuSe
   const runtime = await ClusterRuntime.start({
     dataDir,
     heapBudgetBytes: 4 * 2 ** 30,
-    rosterUrl: new URL('./store-load.js', import.meta.url).href,
+    catalogUrl: new URL('./store-load.js', import.meta.url).href,
     workerUrl: () => new URL('thread-store.cjs', bundle).href
   })
   try {

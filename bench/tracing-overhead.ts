@@ -111,7 +111,7 @@ const shuffled = <V>(values: readonly V[]): V[] =>
 
 async function startAskContender(mode: TraceMode): Promise<Contender> {
   const runtime = await ClusterRuntime.start({
-    rosterUrl: new URL('./actors-for-tracing-overhead.js', import.meta.url).href,
+    catalogUrl: new URL('./actors-for-tracing-overhead.js', import.meta.url).href,
     isTraced: mode !== 'not traced'
   })
   const driver = 'm1/driver' as Ref<DriverProtocol>

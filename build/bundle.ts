@@ -95,10 +95,10 @@ function bundleCommand(outdir: string): Promise<Metafile> {
     ...common,
     entryPoints: [
       { in: 'bin/kabuki.ts', out: 'kabuki' },
-      { in: 'actors/catalog.ts', out: 'roster' }, // Released programs pass this file as `rosterUrl`.
+      { in: 'actors/catalog.ts', out: 'catalog' },
       { in: 'actors/monitored-catalog.ts', out: 'monitored-catalog' },
       ...Object.entries(lazyModules).map(([out, file]) => ({ in: file, out })),
-      // The worker entry point for programs that supply their own actor catalog.
+      // The worker entry point for threads that have no bundle of their own.
       { in: 'lib/hosts/threads/worker-main.ts', out: 'worker-main' },
       ...['cluster', 'outer', 'janitor'].map(name => ({ in: `bin/${name}-process.ts`, out: `${name}-process` })),
       { in: 'lib/testing/clock/node-preload.ts', out: 'clock-preload' },
@@ -265,7 +265,7 @@ function threadEntrySource(actors: readonly string[]): string {
     import { runWorker } from './lib/runtime/threads/index.js'
     ${bundled.map(({ actor, name }) => `import { ${name} } from './actors/${actor}.js'`).join('\n')}
     const own = { ${bundled.map(({ actor, name }) => `'${actor}': ${name}`).join(', ')} }
-    runWorker({ load: async name => own[name] ?? (await import(workerData.rosterUrl)).load(name) }, () => ports)`
+    runWorker({ load: async name => own[name] ?? (await import(workerData.catalogUrl)).load(name) }, () => ports)`
 }
 
 /**

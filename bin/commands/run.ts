@@ -53,7 +53,7 @@ export async function run(file: string, options: RunOptions): Promise<void> {
   const outcome = await runOnThreads({
     system,
     compiled,
-    rosterUrl: catalogUrl,
+    catalogUrl,
     seed,
     schedule,
     settleMs,

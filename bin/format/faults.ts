@@ -38,14 +38,14 @@ function targetLines({
   parts: components,
   pods,
   podsProblem,
-  foreign: external = []
+  externalNodes: external = []
 }: FaultTopology): (readonly [label: string, words: readonly string[]])[] {
   const targetable = components.filter(({ address, role }) => machineOf(address) !== 'root' || role === 'dns')
   const rolesOf = (list: readonly ComponentInfo[]): string[] => [...new Set(list.map(({ role }) => role))]
   const topLevel = targetable.filter(({ manager, role }) => manager === undefined && role !== 'container')
   const real = external.filter(({ isOfKabuki }) => !isOfKabuki).map(({ name }) => name)
   const podNames = pods
-    .filter(({ isForeign }) => isForeign !== true)
+    .filter(({ isExternal }) => isExternal !== true)
     .map(({ namespace, name }) => `pod/${namespace === 'default' ? '' : `${namespace}/`}${name}`)
   return [
     ['machines', truncateList(machines.map(({ name }) => name))],

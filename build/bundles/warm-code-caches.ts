@@ -46,9 +46,9 @@ async function warm(outdir: string, config: Partial<ClusterOptions>): Promise<vo
     writeFileSync(join(outdir, `warm-${name}.cjs`), `${loaderSource(outdir, name)}${cacheWriterSource(name)}`)
     return pathToFileURL(join(outdir, `warm-${name}.cjs`)).href
   }
-  const catalogUrl = pathToFileURL(join(outdir, 'roster.js')).href
+  const catalogUrl = pathToFileURL(join(outdir, 'catalog.js')).href
   try {
-    const cluster = await Cluster.start({ ...config, dataDir, rosterUrl: catalogUrl, workerUrl })
+    const cluster = await Cluster.start({ ...config, dataDir, catalogUrl, workerUrl })
     try {
       await cluster.ready()
       if (config.nodes !== 0) {

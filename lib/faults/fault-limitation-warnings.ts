@@ -67,7 +67,7 @@ export const podWarnings = (unaffected: readonly PodInfo[], reason: string): str
   unaffected.length === 0 ? [] : [`the fault misses pods that ${reason}: ${formatNames(unaffected.map(podKeyOf))}`]
 
 function externalPodWarnings({ fault }: ResolvedFault, { pods }: FaultTopology): string[] {
-  const externalPods = pods.filter(({ isForeign }) => isForeign === true)
+  const externalPods = pods.filter(({ isExternal }) => isExternal === true)
   if (externalPods.length === 0 || fault.pick !== undefined) return []
   const terms = fault.targets
     .map(text => parseTarget(text))
@@ -76,8 +76,8 @@ function externalPodWarnings({ fault }: ResolvedFault, { pods }: FaultTopology):
   return podWarnings(matched, 'run outside this process')
 }
 
-function externalNodeWarnings({ hit }: ResolvedFault, { foreign = [] }: FaultTopology): string[] {
-  const names = hit.sides.flat().filter(name => foreign.some(node => node.name === name))
+function externalNodeWarnings({ hit }: ResolvedFault, { externalNodes = [] }: FaultTopology): string[] {
+  const names = hit.sides.flat().filter(name => externalNodes.some(node => node.name === name))
   return names.length === 0
     ? []
     : [

@@ -195,7 +195,7 @@ export function needsCurrentPods({ targets, all }: Fault, activeFaults: readonly
 /** Returns the pods that a fault affected when it started, plus the current pods that it matches. */
 function affectedPods(hit: AffectedTargets, currentPods: readonly PodInfo[]): PodInfo[] {
   const matches = selectionMatcher(selectionKeys(hit))
-  return [...hit.pods, ...currentPods.filter(pod => pod.isForeign !== true && matches(pod).length > 0)]
+  return [...hit.pods, ...currentPods.filter(pod => pod.isExternal !== true && matches(pod).length > 0)]
 }
 
 export const pausedPods = (activeFaults: readonly ActiveFault[]): PodInfo[] =>

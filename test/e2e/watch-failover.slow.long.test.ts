@@ -209,7 +209,7 @@ async function start(): Promise<Cluster> {
   const local = (file: string): string => new URL(file, import.meta.url).href
   const cluster = await Cluster.start({
     port: portStart,
-    rosterUrl: local('./watcher-actor.js'),
+    catalogUrl: local('./watcher-actor.js'),
     workerUrl: actor => (actor === 'watching' ? local('../../lib/hosts/threads/worker-main.js') : workerUrl(actor))
   })
   await cluster.ready(undefined, askTimeoutMs)

@@ -125,7 +125,7 @@ function recordEvents(watcher: Watcher, text: string, violations: string[]): voi
   }
 }
 
-const builtinCatalogUrl = new URL('../../bundle/roster.js', import.meta.url).href
+const builtinCatalogUrl = new URL('../../bundle/catalog.js', import.meta.url).href
 
 export const load: ClusterCatalog['load'] = async name =>
   name === 'watching'

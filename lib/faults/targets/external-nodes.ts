@@ -25,11 +25,11 @@ export function withExternalNodes(
   fault: FaultBase,
   topology: FaultTopology
 ): FaultTopology {
-  const { foreign = [], machines } = topology
-  if (foreign.length === 0) return topology
+  const { externalNodes = [], machines } = topology
+  if (externalNodes.length === 0) return topology
   const named = fault.targets.flatMap((text, at) =>
     targetNamesOf({ targets: [text] }).flatMap(name => {
-      const node = foreign.find(candidate => candidate.name === machineOf(name))
+      const node = externalNodes.find(candidate => candidate.name === machineOf(name))
       if (node === undefined) return []
       if (node.isOfKabuki || supportsExternalNodes !== true || name !== node.name)
         throw new FaultError(rejectionOf(node, fault), ['targets', at])
@@ -59,11 +59,11 @@ interface Links {
 
 /** Throws a `FaultError` if an external node is paired with a machine that runs no apiserver. */
 export function reachableLinksOf(
-  { foreign = [], parts }: FaultTopology,
+  { externalNodes = [], parts }: FaultTopology,
   firstSide: readonly string[],
   others: readonly string[]
 ): Links {
-  const externalNames = new Set(foreign.map(({ name }) => name))
+  const externalNames = new Set(externalNodes.map(({ name }) => name))
   const servers = parts.filter(({ role }) => role === 'apiserver').map(({ address }) => machineOf(address))
   const has = (a: string, b: string): boolean =>
     (!externalNames.has(a) || servers.includes(b)) && (!externalNames.has(b) || servers.includes(a))

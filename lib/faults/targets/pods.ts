@@ -26,7 +26,7 @@ export function resolvePods(
   if (podsProblem !== undefined) throw new FaultError(`cannot list the pods: ${podsProblem}`)
   const found = terms.map(term => {
     const matching = pods.filter(pod => matchesPodTerm(term, pod))
-    const localPods = matching.filter(({ isForeign }) => isForeign !== true)
+    const localPods = matching.filter(({ isExternal }) => isExternal !== true)
     if (localPods.length === 0 && matching[0] !== undefined) throw externalPodError(matching[0])
     const isPattern = 'name' in term && isGlob(term.name)
     if (localPods.length === 0 && (!allowsFuturePods || isPattern)) throw unknownPodError(term, pods)

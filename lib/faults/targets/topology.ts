@@ -18,7 +18,7 @@ export interface FaultTopology {
    * Nodes whose kubelet runs outside this process. Present only if there are any, and zones or their names were
    * requested.
    */
-  readonly foreign?: readonly ExternalNode[]
+  readonly externalNodes?: readonly ExternalNode[]
   readonly bypasses?: readonly LinkBypass[]
   /** The mounted volumes of the StorageClass `faulty`. */
   readonly faultyVolumes?: readonly FaultyVolumeInfo[]
@@ -99,7 +99,7 @@ export interface PodInfo {
   /** True if the pod has succeeded or failed. */
   readonly hasEnded?: true
   /** True if the pod's node runs outside this process. */
-  readonly isForeign?: true
+  readonly isExternal?: true
   readonly hostNetwork?: true
   /** The containers that the host cannot pause. */
   readonly unpausable?: readonly string[]

@@ -46,11 +46,6 @@ export class ComponentFaults {
     this.targets = new Targets(options)
   }
 
-  /** The components that are kept down. */
-  get held(): readonly ActorPlacement[] {
-    return this.targets.parts().filter(({ address }) => this.isHeld(address))
-  }
-
   isHeld(address: string): boolean {
     return this.#conditions.parts[address]?.isDown === true
   }
@@ -132,7 +127,7 @@ export class ComponentFaults {
       kind: 'tell',
       from: 'root/control',
       to: supervisorOf(machine),
-      life: 0,
+      incarnation: 0,
       id: 0,
       type,
       body,

@@ -240,7 +240,7 @@ function startRuntime(
 ): Promise<ClusterRuntime> {
   return ClusterRuntime.start({
     dataDir,
-    rosterUrl: options.rosterUrl ?? (config.metricsPort > 0 ? monitoredCatalogUrl : catalogUrl),
+    catalogUrl: options.catalogUrl ?? (config.metricsPort > 0 ? monitoredCatalogUrl : catalogUrl),
     workerUrl: options.workerUrl ?? (actor => workerUrl(actor, config)),
     heapLimitsOf: actor => heapLimitsOf(config, actor),
     clusterMs: resumeClusterMs(metadata, Date.now()),

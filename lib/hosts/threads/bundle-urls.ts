@@ -13,7 +13,7 @@ export const janitorUrl = new URL(`${bundle}janitor-process.js`, import.meta.url
 export const clockPreloadUrl = new URL(`${bundle}clock-preload.js`, import.meta.url)
 /** The script that relays the connections of an isolated program. */
 export const programRelayUrl = new URL(`${bundle}program-relay.js`, import.meta.url)
-export const catalogUrl = new URL(`${bundle}roster.js`, import.meta.url).href
+export const catalogUrl = new URL(`${bundle}catalog.js`, import.meta.url).href
 /** The catalog of a cluster with `--metrics-port`. */
 export const monitoredCatalogUrl = new URL(`${bundle}monitored-catalog.js`, import.meta.url).href
 

@@ -32,7 +32,7 @@ export interface ClusterOptions extends Partial<ClusterConfig> {
   /** Whether a shell removes the temporary directories if this process is killed. It has no effect on Windows. */
   readonly cleansUpAfterKill?: boolean
   /** The module that threads load instead of the package's bundle. */
-  readonly rosterUrl?: string
+  readonly catalogUrl?: string
   readonly workerUrl?: (actor: string) => string
   readonly onProgress?: (step: string) => void
   /** Aborting stops the cluster immediately. */

@@ -5,4 +5,4 @@ import { workerData } from 'node:worker_threads'
 import type { WorkerSetup } from '../../runtime/threads/index.js'
 import { runClusterWorker } from './cluster-runtime.js'
 
-runClusterWorker(import((workerData as WorkerSetup).rosterUrl))
+runClusterWorker(import((workerData as WorkerSetup).catalogUrl))

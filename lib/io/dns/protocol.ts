@@ -62,7 +62,7 @@ export interface DnsResponse {
    * Set if the name, or the final CNAME target, is outside the owner's zones. The port then forwards the query to
    * `forwardingNameserver` if pods are real, or to the host's name server for clients on other machines.
    */
-  readonly isForeign?: true
+  readonly isExternal?: true
 }
 
 export type DnsRecord =

@@ -13,7 +13,7 @@ export interface ExternalMachine {
   readonly ranges: readonly string[]
 }
 
-const publishedName = 'foreign machines'
+const publishedName = 'external machines'
 
 /** Addresses of the local host are omitted, because other programs use them too. */
 export function publishExternalMachines(

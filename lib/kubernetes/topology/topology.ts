@@ -201,7 +201,9 @@ function controlPlaneActors(config: ClusterConfig, environment: ClusterEnvironme
   // A scheduler plugin is user code that may hang, so it always gets its own thread.
   return [
     ...placed,
-    ...plugins.map(({ url }, at) => inOwnThread(`${machine}/scheduler-plugin-${at}`, `judge:${url}`, { apiservers }))
+    ...plugins.map(({ url }, at) =>
+      inOwnThread(`${machine}/scheduler-plugin-${at}`, `scheduler-plugin:${url}`, { apiservers })
+    )
   ]
 }
 

@@ -1,7 +1,7 @@
 // Adds handlers and state to an actor's definition, without changing the actor.
 //
-// The result is still one actor, with one mailbox and one life. So its endpoint closes when it dies, and does not
-// respond while it is paused or waits for its disk.
+// The result is still one actor, with one mailbox and one incarnation. So its endpoint closes when it dies, and does
+// not respond while it is paused or waits for its disk.
 
 import type { Actor, ActorMeter, Context, HandlerContext, PortKind } from '../../runtime/actor/index.js'
 

@@ -80,18 +80,18 @@ export class StoreRequestMeter {
     }
   }
 
-  arrived({ kind, type, from, life, id, count: timeoutMs }: MeteredMessage): void {
-    if (kind === 'cancel') return this.#cancel(`${from} ${life} ${id}`)
+  arrived({ kind, type, from, incarnation, id, count: timeoutMs }: MeteredMessage): void {
+    if (kind === 'cancel') return this.#cancel(`${from} ${incarnation} ${id}`)
     const method = kind === 'ask' ? getOwn(methodsByMessage, type) : undefined
     if (method === undefined || from.endsWith('/store') || this.#open.size >= openRequestsMax) return
     const startMs = this.#clock.nowMs
     this.#started.add(method.labels)
-    this.#open.set(`${from} ${life} ${id}`, { method, startMs, deadlineMs: startMs + timeoutMs })
+    this.#open.set(`${from} ${incarnation} ${id}`, { method, startMs, deadlineMs: startMs + timeoutMs })
   }
 
-  sent({ kind, to, life, id, body }: MeteredMessage): void {
-    if (kind === 'answer') this.#end(`${to} ${life} ${id}`, 'OK')
-    else if (kind === 'failure') this.#end(`${to} ${life} ${id}`, codeOf(body as Failure))
+  sent({ kind, to, incarnation, id, body }: MeteredMessage): void {
+    if (kind === 'answer') this.#end(`${to} ${incarnation} ${id}`, 'OK')
+    else if (kind === 'failure') this.#end(`${to} ${incarnation} ${id}`, codeOf(body as Failure))
   }
 
   /** Ends the requests whose deadline has passed. A client that is dead or cut off cannot cancel them. */

@@ -113,18 +113,18 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
       case 'open':
         return this.#handleMessage(envelope)
       case 'answer':
-        if (envelope.life === this.incarnation)
+        if (envelope.incarnation === this.incarnation)
           this.#outgoingRequests.resume(envelope.id, { ok: true, value: envelope.body })
         return
       case 'failure':
-        return envelope.life === this.incarnation
+        return envelope.incarnation === this.incarnation
           ? this.#outgoingRequests.handleFailure(envelope.id, envelope.body as Failure)
           : undefined
       case 'opened':
-        return envelope.life === this.incarnation ? this.#outgoingRequests.handleOpened(envelope) : undefined
+        return envelope.incarnation === this.incarnation ? this.#outgoingRequests.handleOpened(envelope) : undefined
       case 'items':
       case 'end':
-        return envelope.life === this.incarnation ? this.#incomingStreams.receive(envelope) : undefined
+        return envelope.incarnation === this.incarnation ? this.#incomingStreams.receive(envelope) : undefined
       case 'credit':
         return this.#handleCredit(envelope)
       case 'cancel':
@@ -307,7 +307,7 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
 
   #handlePing(ping: Envelope): void {
     if (typeof ping.body === 'boolean') {
-      if (ping.life === this.incarnation) this.#outgoingRequests.handlePingReply(ping.id, ping.body)
+      if (ping.incarnation === this.incarnation) this.#outgoingRequests.handlePingReply(ping.id, ping.body)
       return
     }
     const pending = this.#incomingRequests.get(ping)
@@ -335,8 +335,8 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
   }
 
   #replyEnvelope(kind: 'answer' | 'failure' | 'ping', request: RequestKey, body: unknown): Envelope {
-    const { from: to, life: incarnation, id, stamp = 0 } = request
-    return { kind, from: this.address, to, life: incarnation, id, type: '', body, count: 0, stamp }
+    const { from: to, incarnation, id, stamp = 0 } = request
+    return { kind, from: this.address, to, incarnation, id, type: '', body, count: 0, stamp }
   }
 
   #handleCredit(envelope: Envelope): void {
@@ -361,7 +361,7 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
       kind: 'cancel',
       from: this.address,
       to,
-      life: this.incarnation,
+      incarnation: this.incarnation,
       id,
       type: '',
       body: undefined,
@@ -427,7 +427,7 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
   }
 
   onSinkEnded(sink: SinkState): void {
-    this.#takeRequestWithUndo({ from: sink.to, life: sink.incarnation, id: sink.id })
+    this.#takeRequestWithUndo({ from: sink.to, incarnation: sink.incarnation, id: sink.id })
   }
 
   setTimer(name: string, clock: Clock, delayMs: number): void {
@@ -462,11 +462,11 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
   defer(): DeferredReply<unknown> {
     const request = this.request as Envelope
     if (request.id !== 0 && !this.#incomingRequests.has(request)) this.#incomingRequests.add(request)
-    return { to: request.from, incarnation: request.life, id: request.id }
+    return { to: request.from, incarnation: request.incarnation, id: request.id }
   }
 
   replyDeferred(deferred: DeferredReply<unknown>, outcome: unknown): void {
-    const pending = this.#takeRequestWithUndo({ from: deferred.to, life: deferred.incarnation, id: deferred.id })
+    const pending = this.#takeRequestWithUndo({ from: deferred.to, incarnation: deferred.incarnation, id: deferred.id })
     if (pending !== undefined) this.#sendReply(pending.request, outcome)
   }
 

@@ -8,7 +8,7 @@ export interface MeteredMessage {
   readonly kind: string
   readonly from: string
   readonly to: string
-  readonly life: number
+  readonly incarnation: number
   readonly id: number
   readonly type: string
   readonly body: unknown

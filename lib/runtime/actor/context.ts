@@ -146,7 +146,7 @@ class CellContext {
   }
 
   #send(kind: 'tell' | 'stop' | 'monitor' | 'demonitor', to: string, type: string, body: unknown): void {
-    this.#cell.record({ kind, from: this.self, to, life: 0, id: 0, type, body, count: 0, stamp: 0 })
+    this.#cell.record({ kind, from: this.self, to, incarnation: 0, id: 0, type, body, count: 0, stamp: 0 })
   }
 }
 

@@ -100,7 +100,7 @@ export function createPort(
 export interface ActorMetrics {
   readonly address: string
   readonly actor: string
-  readonly life: number
+  readonly incarnation: number
   readonly mailbox: number
   readonly turns: number
   readonly busyMs: number

@@ -72,7 +72,7 @@ export class ActorEntry {
   get metrics(): ActorMetrics {
     const { cell, mailbox, turns, busyMs, paused } = this
     const { address, actor, incarnation, facts } = cell
-    return { address, actor: actor.name, life: incarnation, mailbox: mailbox.size, turns, busyMs, paused, facts }
+    return { address, actor: actor.name, incarnation, mailbox: mailbox.size, turns, busyMs, paused, facts }
   }
 
   get hasExited(): boolean {

@@ -200,7 +200,17 @@ export class Dispatcher implements RouterOwner {
     const entry = this.#actors.get(address)
     if (entry === undefined) return
     if (entry.paused) this.setPaused(address, false)
-    this.deliver({ kind: 'stop', from: '', to: address, life: 0, id: 0, type: '', body: reason, count: 0, stamp: 0 })
+    this.deliver({
+      kind: 'stop',
+      from: '',
+      to: address,
+      incarnation: 0,
+      id: 0,
+      type: '',
+      body: reason,
+      count: 0,
+      stamp: 0
+    })
   }
 
   /** Terminates an actor immediately, without running any more of its code. Returns false if there is no such actor. */
@@ -347,7 +357,17 @@ export class Dispatcher implements RouterOwner {
     let incarnation = 0
     const post = (type: string, body: unknown): void => {
       if (this.#actors.get(envelope.to)?.cell.incarnation !== incarnation) return
-      this.deliver({ kind: 'tell', from: envelope.to, to: envelope.to, life: 0, id: 0, type, body, count: 0, stamp: 0 })
+      this.deliver({
+        kind: 'tell',
+        from: envelope.to,
+        to: envelope.to,
+        incarnation: 0,
+        id: 0,
+        type,
+        body,
+        count: 0,
+        stamp: 0
+      })
       this.#host.scheduleDrain()
     }
     const port = createPort(this.#host, envelope.to, owner, post)
@@ -444,6 +464,6 @@ export class Dispatcher implements RouterOwner {
     // If a port exits along with its owner, send no notification, because the owner's next incarnation must not receive
     // it.
     if (isPort(cell.address) && !this.#actors.has(parent)) return
-    this.#router.route({ ...downNotice(cell.address, parent, reason), life: incarnation })
+    this.#router.route({ ...downNotice(cell.address, parent, reason), incarnation })
   }
 }

@@ -85,7 +85,7 @@ export class EnvelopeRouter {
       const notice = {
         kind: 'lost',
         to: cell.address,
-        life: 0,
+        incarnation: 0,
         id: 0,
         type: '',
         body: reason,
@@ -121,7 +121,7 @@ export class EnvelopeRouter {
       case 'down': {
         // Deliver an exit notification only once, even to a parent that also monitors the child. Drop it if it was
         // meant for an earlier incarnation.
-        if (envelope.life !== 0 && envelope.life !== entry.cell.incarnation) return true
+        if (envelope.incarnation !== 0 && envelope.incarnation !== entry.cell.incarnation) return true
         const wasMonitoring = entry.monitoring.delete(envelope.from)
         if (!entry.children.delete(envelope.from) && !wasMonitoring) return true
         entry.mailbox.push(envelope, 0)

@@ -7,7 +7,7 @@ import type { ActorDetails, Delay, Failure } from './actor-definition.js'
 import type { ActorMeter } from './actor-meter.js'
 
 /**
- * - `tell`, `ask`, `open`: user messages. `life` and `id` say where to send the response.
+ * - `tell`, `ask`, `open`: user messages. `incarnation` and `id` say where to send the response.
  * - `answer`, `failure`: complete an ask. A producer also uses `failure` to close a stream.
  * - `cancel`: the caller has stopped waiting, or the consumer has closed its stream.
  * - `ping`: a caller checks on its request. The callee's `ping` in return says whether it still works on it.
@@ -41,7 +41,7 @@ export interface Envelope {
    * The caller's incarnation number, or 0 for none. The caller is the sender of ask, open, cancel and credit, and the
    * receiver of replies.
    */
-  readonly life: number
+  readonly incarnation: number
   /** The request ID, which is unique within the caller's incarnation, or 0 for none. */
   readonly id: number
   readonly type: string
@@ -127,7 +127,7 @@ export function failureFor(request: Envelope, error: Failure): Envelope {
     kind: 'failure',
     from: request.to,
     to: request.from,
-    life: request.life,
+    incarnation: request.incarnation,
     id: request.id,
     type: '',
     body: error,
@@ -140,7 +140,7 @@ export const downNotice = (from: string, to: string, reason: string): Envelope =
   kind: 'down',
   from,
   to,
-  life: 0,
+  incarnation: 0,
   id: 0,
   type: '',
   body: reason,

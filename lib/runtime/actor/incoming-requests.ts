@@ -19,7 +19,7 @@ export interface IncomingRequest {
 /** Identifies a request by the caller's address, the caller's incarnation number and the request ID. */
 export interface RequestKey {
   readonly from: string
-  readonly life: number
+  readonly incarnation: number
   readonly id: number
   readonly stamp?: number
 }
@@ -94,7 +94,7 @@ export class IncomingRequests {
  * Returns a 32-bit hash. Incarnation numbers and request IDs both count up, so the former are scrambled to avoid
  * collisions.
  */
-const hashOf = ({ life: incarnation, id }: RequestKey): number => Math.imul(incarnation, 0x9e3779b1) ^ id
+const hashOf = ({ incarnation, id }: RequestKey): number => Math.imul(incarnation, 0x9e3779b1) ^ id
 
-const hasKey = ({ request }: IncomingRequest, { from, life: incarnation, id }: RequestKey): boolean =>
-  request.id === id && request.life === incarnation && request.from === from
+const hasKey = ({ request }: IncomingRequest, { from, incarnation, id }: RequestKey): boolean =>
+  request.id === id && request.incarnation === incarnation && request.from === from

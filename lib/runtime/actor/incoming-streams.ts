@@ -151,7 +151,7 @@ export class IncomingStreams {
       kind: 'credit',
       from,
       to: buffer.producer,
-      life: incarnation,
+      incarnation,
       id,
       type: '',
       body: isIdle,

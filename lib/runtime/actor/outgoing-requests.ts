@@ -46,7 +46,7 @@ export class OutgoingRequests {
     this.#pending.set(id, wait)
     if (keepAlive !== undefined && keepAlive.pingIntervalMs < timeoutMs)
       this.#pings.set(id, { keepAlive, next: this.#schedulePing(wait, keepAlive), silentMs: 0 })
-    effects.push({ kind, from, to, life: incarnation, id, type, body, count: timeoutMs, stamp: 0 })
+    effects.push({ kind, from, to, incarnation, id, type, body, count: timeoutMs, stamp: 0 })
   }
 
   resume(id: number, outcome: Outcome<unknown>): void {

@@ -19,7 +19,7 @@ export class OutgoingStreams {
 
   /** Accepts a request for a stream. */
   open(request: Envelope): SinkState {
-    const { from: to, life: incarnation, id, body, stamp = 0 } = request
+    const { from: to, incarnation, id, body, stamp = 0 } = request
     const [window] = body as readonly [number, unknown]
     const sink = new SinkState(this.#owner, to, incarnation, id, window)
     // The request is already registered if its flow waited before opening the stream. Reuse that entry, so that the
@@ -30,7 +30,7 @@ export class OutgoingStreams {
       kind: 'opened',
       from: this.#owner.address,
       to,
-      life: incarnation,
+      incarnation,
       id,
       type: '',
       body: undefined,

@@ -111,7 +111,7 @@ export class SinkState implements Sink<unknown> {
       kind,
       from: this.#owner.address,
       to: this.to,
-      life: this.incarnation,
+      incarnation: this.incarnation,
       id: this.id,
       type: '',
       body,

@@ -67,7 +67,17 @@ export class SimClient {
 
   /** Delivers a message to an actor immediately, bypassing the network. */
   deliverDirectly(to: string, type: string, body?: unknown): void {
-    const envelope = { kind: 'tell', from: this.address, to, life: 0, id: 0, type, body, count: 0, stamp: 0 } as const
+    const envelope = {
+      kind: 'tell',
+      from: this.address,
+      to,
+      incarnation: 0,
+      id: 0,
+      type,
+      body,
+      count: 0,
+      stamp: 0
+    } as const
     this.#world.threadOf(to)?.receive(new SimEvent(undefined, envelope, undefined))
   }
 

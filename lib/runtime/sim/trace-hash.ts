@@ -57,7 +57,7 @@ export class SimTrace {
     this.#mix(this.#cachedHash(envelope.kind))
     this.#mix(this.#cachedHash(envelope.from))
     this.#mix(this.#cachedHash(envelope.to))
-    this.#mix(envelope.life * 31 + envelope.id)
+    this.#mix(envelope.incarnation * 31 + envelope.id)
     this.#mix(envelope.count)
     if (envelope.type !== '') this.#mix(this.#cachedHash(envelope.type))
     this.#mixValue(envelope.body, 1)

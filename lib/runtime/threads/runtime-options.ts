@@ -13,7 +13,7 @@ export interface HeapLimits {
 export interface RuntimeOptions {
   /** The directory for journals and logs. Default: a temporary directory that is removed on stop. */
   readonly dataDir?: string
-  readonly rosterUrl: string // The URL of a module that implements `ActorCatalog`.
+  readonly catalogUrl: string // The URL of a module that implements `ActorCatalog`.
   /** The entry module of an actor's worker thread. The default is a generic worker that loads the actor catalog. */
   readonly workerUrl?: string | ((actor: string) => string)
   readonly seed?: number

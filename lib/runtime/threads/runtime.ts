@@ -115,7 +115,7 @@ export class Runtime implements ThreadDirectory {
 
   /** Prepares the main thread to host actors. Call it once, before any other method. */
   async open(): Promise<this> {
-    const catalog: ActorCatalog = await import(this.#options.rosterUrl)
+    const catalog: ActorCatalog = await import(this.#options.catalogUrl)
     const setup = this.#newThreadSetup(mainThread)
     const control = new SharedArrayBuffer(controlBytes)
     this.#main = new Thread({
@@ -422,11 +422,11 @@ export class Runtime implements ThreadDirectory {
   }
 
   #createThread(name: string, actor: string): ThreadHandle {
-    const { rosterUrl, heapBudgetBytes = heapBudgetDefault, workerUrl = this.#ports.workerUrl } = this.#options
+    const { catalogUrl, heapBudgetBytes = heapBudgetDefault, workerUrl = this.#ports.workerUrl } = this.#options
     const setup = {
       ...this.#newThreadSetup(name),
       clock: this.#clockShared,
-      rosterUrl,
+      catalogUrl,
       logFile: this.#logFile(name),
       heap: { budgetBytes: heapBudgetBytes, youngBytes: youngBytesDefault, ...this.#options.heapLimitsOf?.(actor) }
     }

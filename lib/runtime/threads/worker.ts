@@ -22,7 +22,7 @@ export interface WorkerSetup {
   readonly clock: SharedArrayBuffer
   readonly portMemory: SharedArrayBuffer
   readonly control: SharedArrayBuffer
-  readonly rosterUrl: string
+  readonly catalogUrl: string
   readonly journalRoot: string
   readonly logFile: string | undefined
   readonly seed: number // Seeds the random numbers of the thread's actors.
@@ -31,7 +31,7 @@ export interface WorkerSetup {
   readonly history: SharedArrayBuffer | undefined
 }
 
-/** Loads actor definitions by name. The module at `rosterUrl` must export this interface. */
+/** Loads actor definitions by name. The module at `catalogUrl` must export this interface. */
 export interface ActorCatalog {
   load(actor: string): Promise<AnyActor>
 }

@@ -33,7 +33,7 @@ import { type RangeQuery, sortOrders, sortTargets } from './range-query.js'
  */
 const formatVersion = 4
 const opcodes = {
-  life: 1,
+  incarnation: 1,
   put: 2,
   delete: 3,
   txn: 4,
@@ -102,7 +102,7 @@ export class CommandWriter {
   #writeHeader(number: number, operation: number): void {
     const writer = this.#writer
     if (this.#count === 0) {
-      writer.byte(opcodes.life)
+      writer.byte(opcodes.incarnation)
       writer.byte(formatVersion)
       writer.key(this.#incarnation)
     }
@@ -263,7 +263,7 @@ export class CommandReader {
     const reader = this.#reader
     if (reader.done) return undefined
     let operation = reader.byte()
-    while (operation === opcodes.life) {
+    while (operation === opcodes.incarnation) {
       const version = reader.byte()
       assert(version > 0 && version <= formatVersion, 'commands are of a format this program reads', {
         version,

@@ -10,8 +10,8 @@ export const actorMutations: readonly Mutation[] = [
     file: 'lib/runtime/actor/actor-cell.ts',
     replace: [
       [
-        'if (envelope.life === this.incarnation) this.#outgoingRequests.resume(',
-        'if (envelope.life > 0) this.#outgoingRequests.resume('
+        'if (envelope.incarnation === this.incarnation) this.#outgoingRequests.resume(',
+        'if (envelope.incarnation > 0) this.#outgoingRequests.resume('
       ]
     ],
     workload: 'requestReply',

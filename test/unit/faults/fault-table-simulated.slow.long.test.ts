@@ -57,7 +57,7 @@ function simulatedSubject(): ClusterUnderTest {
       return new Map(
         threads
           .flatMap(thread => thread.dispatcher?.metrics() ?? [])
-          .map(({ address, life: incarnation }) => [address, incarnation])
+          .map(({ address, incarnation }) => [address, incarnation])
       )
     },
     storeLeader: async () => simulated.parts().find(({ role, leads }) => role === 'store' && leads)?.address

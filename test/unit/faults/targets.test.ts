@@ -58,12 +58,12 @@ t.test('each form of target resolves to the expected machines, components or pod
 })
 
 t.test('an external node is only targeted by its exact name, and only on its link to the API', async t => {
-  const externalPod = { ...topology.pods[0], name: 'web-far', node: 'far-1', isForeign: true }
-  const foreign = [
+  const externalPod = { ...topology.pods[0], name: 'web-far', node: 'far-1', isExternal: true }
+  const externalNodes = [
     { name: 'far-1', isOfKabuki: false },
     { name: 'm1-worker-1', isOfKabuki: true }
   ]
-  const cluster = { ...topology, foreign, pods: [...topology.pods, externalPod] }
+  const cluster = { ...topology, externalNodes, pods: [...topology.pods, externalPod] }
   const resolveFault = (action: string, ...targets: string[]) =>
     resolveTargets(findFaultKind(action), { action, targets }, cluster)
   const servers = topology.parts.filter(({ role }) => role === 'apiserver').map(({ address }) => address.split('/')[0])

@@ -78,7 +78,7 @@ const cases: [string, object, object, ...string[]][] = [
   [
     'a fault on a label selector warns that pods on real nodes are not affected',
     { action: 'crash', ...web },
-    withSecondPod({ isForeign: true }),
+    withSecondPod({ isExternal: true }),
     'the fault misses pods that run outside this process: pod/default/web-1'
   ]
 ]

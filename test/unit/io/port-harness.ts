@@ -90,7 +90,7 @@ export class PortHarness implements DispatcherHost, PortServices {
         kind: 'tell',
         from: '',
         to: this.#owner,
-        life: 0,
+        incarnation: 0,
         id: 0,
         type: 'test ask',
         body: message,
@@ -107,7 +107,7 @@ export class PortHarness implements DispatcherHost, PortServices {
 
   /** Sends a message to any actor, from outside the actor system. */
   tell(to: string, type: string, body: unknown, from = ''): void {
-    this.#deliver({ kind: 'tell', from, to, life: 0, id: 0, type, body, count: 0 })
+    this.#deliver({ kind: 'tell', from, to, incarnation: 0, id: 0, type, body, count: 0 })
   }
 
   /** Works like `ask`, but throws if the request fails. */

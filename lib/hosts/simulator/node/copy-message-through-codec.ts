@@ -8,7 +8,7 @@ let codec = new Codec()
 export function wireCopy(body: unknown): unknown {
   try {
     const [decoded] = codec.unpack(
-      codec.pack([{ kind: 'tell', from: '', to: '', life: 0, id: 0, type: '', body, count: 0, stamp: 0 }])
+      codec.pack([{ kind: 'tell', from: '', to: '', incarnation: 0, id: 0, type: '', body, count: 0, stamp: 0 }])
     )
     return decoded?.body
   } catch (error) {

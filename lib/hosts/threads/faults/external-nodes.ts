@@ -29,7 +29,7 @@ export class ExternalNodes {
    * Lists the external nodes, without stale Nodes that belonged to this process. `machine` is the name of any machine
    * in this process.
    */
-  all(machine: string): NonNullable<FaultTopology['foreign']> {
+  all(machine: string): NonNullable<FaultTopology['externalNodes']> {
     const names = [...this.#nodes.keys()].filter(
       name => !isKabukiNodeName(name) || memberOf(name) !== memberOf(machine)
     )

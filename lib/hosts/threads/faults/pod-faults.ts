@@ -14,7 +14,7 @@ export function applyPodConditions({ runtime, topology }: ClusterActors, pods: F
       kind: 'tell',
       from: 'root/control',
       to: `root/${name}`,
-      life: 0,
+      incarnation: 0,
       id: 0,
       type: 'setFaults',
       body,

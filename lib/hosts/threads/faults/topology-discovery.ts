@@ -74,7 +74,7 @@ export class TopologyDiscovery {
     })
     const names = new Set(machines.map(({ name }) => name))
     const markIfExternal = (pod: PodInfo): PodInfo =>
-      pod.node === '' || names.has(pod.node) ? pod : { ...pod, isForeign: true }
+      pod.node === '' || names.has(pod.node) ? pod : { ...pod, isExternal: true }
     const faultyVolumes = this.#cluster.runtime.faultyVolumes.mounted.map(
       ({ socket: _, mounts: _mounts, ...volume }) => volume
     )
@@ -94,8 +94,8 @@ export class TopologyDiscovery {
     const listed = wanted.zones === true ? nodes : await this.#list('nodes')
     if (typeof listed !== 'string')
       this.externalNodes.update((listed as Node[]).filter(({ metadata }) => !names.has(metadata.name)))
-    const foreign = this.externalNodes.all(this.#cluster.topology.machines[0]?.name ?? '')
-    return foreign.length === 0 ? localTopology : { ...localTopology, foreign }
+    const externalNodes = this.externalNodes.all(this.#cluster.topology.machines[0]?.name ?? '')
+    return externalNodes.length === 0 ? localTopology : { ...localTopology, externalNodes }
   }
 
   /**

@@ -66,7 +66,7 @@ export const loadDns: PortLoader = async () => services => (owner, post) => {
       return true
     }
     const reply: PendingQuery['reply'] = result => {
-      if (result === 'SERVFAIL' || result.isForeign !== true) return respond(result)
+      if (result === 'SERVFAIL' || result.isExternal !== true) return respond(result)
       const server = externalServerFor(addresses, client)
       if (server === undefined) return respond(result)
       if (forwarded >= forwardedMax) return respond('SERVFAIL')

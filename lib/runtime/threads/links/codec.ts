@@ -76,7 +76,7 @@ export class Codec {
     }
     const flat: unknown[] = [0]
     for (let at = 0; at < envelopes.length; at++) {
-      const { kind, from, to, life: incarnation, id, type, body, count, stamp = 0 } = envelopes[at] as Envelope
+      const { kind, from, to, incarnation, id, type, body, count, stamp = 0 } = envelopes[at] as Envelope
       const stampDelta = stamp === 0 ? 0 : stamp - this.#stampSent
       if (stamp !== 0) this.#stampSent = stamp
       flat.push(
@@ -127,7 +127,7 @@ export class Codec {
         kind,
         from: names[flat[i + 1] as number] as string,
         to: names[flat[i + 2] as number] as string,
-        life: flat[i + 3] as number,
+        incarnation: flat[i + 3] as number,
         id: flat[i + 4] as number,
         type: names[flat[i + 5] as number] as string,
         body: kind === 'items' && typeof body === 'number' ? envelopes[body]?.body : body,

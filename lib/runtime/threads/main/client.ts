@@ -37,7 +37,7 @@ export function prepareClientFlow<V>(
   }
   const self = { from: clientAddress, to: clientAddress }
   return {
-    envelope: { kind: 'tell', ...self, life: 0, id: 0, type: 'perform', body: flow, count: 0, stamp: 0 },
+    envelope: { kind: 'tell', ...self, incarnation: 0, id: 0, type: 'perform', body: flow, count: 0, stamp: 0 },
     outcome
   }
 }

@@ -34,7 +34,7 @@ const pauseTimeoutMs = 1000
 const exitTimeoutMs = 500
 const budgetShare = 0.7
 
-const unknownMetrics = { life: 0, turns: unknownCount, busyMs: unknownCount, paused: false, facts: {} }
+const unknownMetrics = { incarnation: 0, turns: unknownCount, busyMs: unknownCount, paused: false, facts: {} }
 const unknownReport: ThreadReport = {
   actors: [],
   counters: { deadLetters: unknownCount, refused: unknownCount, expired: unknownCount, failures: unknownCount },

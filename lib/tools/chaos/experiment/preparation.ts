@@ -151,7 +151,7 @@ function* checkServer({ host, objects: client }: ExperimentContext, { call, path
 
 function* checkTargets(host: ExperimentHost, steps: readonly ActionStep[], isPodPass: boolean): Task<void> {
   const topology = yield* awaitResult(host.topology({ pods: isPodPass, zones: true }))
-  const nodes = [...topology.machines.filter(({ isNode }) => isNode), ...(topology.foreign ?? [])].map(
+  const nodes = [...topology.machines.filter(({ isNode }) => isNode), ...(topology.externalNodes ?? [])].map(
     ({ name }) => name
   )
   const ids = steps.flatMap(step => (step.verb === 'fault' ? (step.fault.id ?? []) : []))

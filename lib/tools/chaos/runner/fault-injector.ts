@@ -134,8 +134,8 @@ export class LiveFaultInjector {
   async #pickPod(fraction: number, { action }: Fault): Promise<string> {
     const { pods } = (await this.#target.call({ method: 'targets', params: { pods: true } })) as FaultTopology
     const running = pods.filter(
-      ({ containers, isForeign }) =>
-        isForeign !== true &&
+      ({ containers, isExternal }) =>
+        isExternal !== true &&
         containers.some(
           ({ isRunning, probes }) => isRunning && (action !== 'fail-probe' || probes.includes('readiness'))
         )

@@ -32,7 +32,7 @@ interface HeldMessage {
 const isSameEvent = (a: EventRef, b: EventRef): boolean =>
   a.nth === b.nth && a.kind === b.kind && a.name === b.name && a.address === b.address
 const refOf = ({ address, kind, name, nth }: EventRef): EventRef => ({ address, kind, name, nth })
-const requestKey = (caller: string, { life: incarnation, id }: Envelope): string => `${caller} ${incarnation} ${id}`
+const requestKey = (caller: string, { incarnation, id }: Envelope): string => `${caller} ${incarnation} ${id}`
 
 export class Stepper implements Interceptor {
   readonly taken: TakenStep[] = []

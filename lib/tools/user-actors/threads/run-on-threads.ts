@@ -31,7 +31,7 @@ export interface ThreadsRunOptions {
   /** The compiled source of the system, which each thread evaluates separately. */
   readonly compiled: string
   /** The URL of the actor catalog module that provides the supervisor. */
-  readonly rosterUrl: string
+  readonly catalogUrl: string
   readonly seed: number
   /** The faults to inject, ending with `heal --all`. Times are relative to the moment when all actors have started. */
   readonly schedule: readonly { readonly atUs: number; readonly deed: Fault }[]
@@ -100,10 +100,10 @@ class Run {
   #faults = 0
 
   constructor(options: ThreadsRunOptions, dataDir: string) {
-    const { system, compiled, rosterUrl: catalogUrl, seed, record } = options
+    const { system, compiled, catalogUrl, seed, record } = options
     const ports = { portsOf: () => ({}), memoryBytes: 0, workerUrl: new URL('./system-worker.js', import.meta.url) }
     const runtime = new Runtime(
-      { dataDir, rosterUrl: catalogUrl, seed, hungAfterMs: turnTimeoutMs, isTraced: record !== undefined },
+      { dataDir, catalogUrl, seed, hungAfterMs: turnTimeoutMs, isTraced: record !== undefined },
       ports
     )
     const logOptions = { file: join(dataDir, 'sightings.jsonl'), beganMs: runtime.beganMs }

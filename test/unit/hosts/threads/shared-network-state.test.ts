@@ -8,7 +8,7 @@ import { setFirewall } from '../../../../lib/io/network/index.js'
 
 t.test('address and firewall updates reach both running threads and threads that start later', async t => {
   const runtime = await ClusterRuntime.start({
-    rosterUrl: new URL('./report-network-state-catalog.js', import.meta.url).href
+    catalogUrl: new URL('./report-network-state-catalog.js', import.meta.url).href
   })
   t.teardown(() => runtime.stop())
   const readState = async (address: string) => (await runtime.call(address, 30_000, 'look')).value.value

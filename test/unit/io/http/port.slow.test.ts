@@ -145,7 +145,7 @@ async function startServer(pki: Pki | undefined) {
         kind: 'tell',
         from: 'm/caller',
         to: 'm/caller',
-        life: 0,
+        incarnation: 0,
         id: 0,
         type: 'call',
         body: { type, body, done },

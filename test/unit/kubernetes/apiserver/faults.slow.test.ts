@@ -35,7 +35,7 @@ async function tell(type: string, body: object): Promise<void> {
     kind: 'tell',
     from: 'root/test',
     to: ruleCounterAddress,
-    life: 0,
+    incarnation: 0,
     id: 0,
     type,
     body,

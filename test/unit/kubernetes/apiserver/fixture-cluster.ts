@@ -298,7 +298,7 @@ export class TestCluster {
       this.#callers.add(from)
       this.host.start(from, caller as unknown as AnyActor)
     }
-    this.host.dispatcher.deliver({ kind: 'tell', from, to: from, life: 0, id: 0, type, body, count: 0 })
+    this.host.dispatcher.deliver({ kind: 'tell', from, to: from, incarnation: 0, id: 0, type, body, count: 0 })
     this.host.scheduleDrain()
   }
 }

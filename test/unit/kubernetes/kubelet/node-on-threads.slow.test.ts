@@ -45,7 +45,7 @@ class TestNode {
     const file = join(directory, 'own.mjs')
     writeFileSync(file, moduleText)
     const modules = [{ name: 'example.com/own', url: pathToFileURL(file).href }]
-    const runtime = await ClusterRuntime.start({ rosterUrl: new URL('./actor-catalog.js', import.meta.url).href })
+    const runtime = await ClusterRuntime.start({ catalogUrl: new URL('./actor-catalog.js', import.meta.url).href })
     const inOwnThread = (address: string, actor: string, args: object, more = {}): object => ({
       address,
       actor,
@@ -79,7 +79,7 @@ class TestNode {
         )
       }
       const to = 'root/hand'
-      this.runtime.deliver({ kind: 'tell', from: to, to, life: 0, id: 0, type: 'perform', body, count: 0 })
+      this.runtime.deliver({ kind: 'tell', from: to, to, incarnation: 0, id: 0, type: 'perform', body, count: 0 })
     })
   }
 

@@ -18,7 +18,7 @@ const message = (fields: object) => ({
   kind: 'ask',
   from: 'a/apiserver',
   to: 'a/apiserver',
-  life: 1,
+  incarnation: 1,
   id: 1,
   type: '',
   body: undefined,

@@ -16,13 +16,13 @@ const ask = (from: string, incarnation: number, id: number): Envelope => ({
   kind: 'ask',
   from,
   to: 'm/a',
-  life: incarnation,
+  incarnation,
   id,
   type: 'x',
   body: undefined,
   count: 0
 })
-const nameOf = ({ from, life: incarnation, id }: RequestKey): string => `${id} ${incarnation} ${from}`
+const nameOf = ({ from, incarnation, id }: RequestKey): string => `${id} ${incarnation} ${from}`
 
 /**
  * Builds groups of requests that differ only in their caller, or in bits that a 32-bit hash of the numbers cannot hold.

@@ -16,7 +16,7 @@ import {
   sleep
 } from '../../../../lib/runtime/actor/index.js'
 import type { TraceRecord } from '../../../../lib/runtime/trace/index.js'
-import * as castRoster from '../actor/host-actor-catalog.js'
+import * as hostCatalog from '../actor/host-actor-catalog.js'
 import type { PuppetRef } from '../actor/test-actors.js'
 
 export interface MisbehavingProtocol {
@@ -196,6 +196,6 @@ const extraActors: Readonly<Record<string, unknown>> = {
 }
 
 export const load: ClusterCatalog['load'] = async name =>
-  (extraActors[name] as AnyActor | undefined) ?? castRoster.load(name)
+  (extraActors[name] as AnyActor | undefined) ?? hostCatalog.load(name)
 
-export const ports: ClusterCatalog['ports'] = { ...castRoster.ports, bomb: async () => () => bombPort }
+export const ports: ClusterCatalog['ports'] = { ...hostCatalog.ports, bomb: async () => () => bombPort }

@@ -13,7 +13,7 @@ const banner =
 
 export interface Bundle {
   readonly workerUrl: string
-  readonly rosterUrl: string
+  readonly catalogUrl: string
 }
 
 /** The output folder is removed when the process exits. */
@@ -21,7 +21,7 @@ export async function bundle(catalog = '../actor/host-actor-catalog.js'): Promis
   const outdir = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bundle-'))
   process.once('exit', () => fs.rmSync(outdir, { recursive: true, force: true }))
   await build({
-    entryPoints: { worker: source('../../../../lib/hosts/threads/worker-main.js'), roster: source(catalog) },
+    entryPoints: { worker: source('../../../../lib/hosts/threads/worker-main.js'), catalog: source(catalog) },
     outdir,
     outExtension: { '.js': '.mjs' },
     bundle: true,
@@ -34,5 +34,5 @@ export async function bundle(catalog = '../actor/host-actor-catalog.js'): Promis
     logLevel: 'error'
   })
   const url = (name: string): string => pathToFileURL(path.join(outdir, name)).href
-  return { workerUrl: url('worker.mjs'), rosterUrl: url('roster.mjs') }
+  return { workerUrl: url('worker.mjs'), catalogUrl: url('catalog.mjs') }
 }

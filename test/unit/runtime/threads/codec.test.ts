@@ -8,7 +8,7 @@ const envelope = (kind: EnvelopeKind, body: unknown, to = 'control-0/controller'
   kind,
   from: 'control-0/apiserver',
   to,
-  life: 7,
+  incarnation: 7,
   id: 3,
   type: '',
   body,

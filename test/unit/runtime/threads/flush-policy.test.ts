@@ -43,7 +43,7 @@ t.test('messages to another thread are posted in batches of 16, or 128 while the
       closed: ignore
     })
     for (let id = 0; id < 256; id++)
-      link.send({ kind: 'tell', from: 'a', to: 'b', life: 0, id, type: 'hello', body: id, count: 0 })
+      link.send({ kind: 'tell', from: 'a', to: 'b', incarnation: 0, id, type: 'hello', body: id, count: 0 })
     t.equal(link.posts, isBehind ? 2 : 16)
     link.close()
   }

@@ -75,7 +75,7 @@ t.test('a link reports waiting messages from the moment they are posted until th
     [first, second]
   ] as const) {
     const arrived = new Promise<void>(resolve => taken.set(to.peer, resolve))
-    from.send({ kind: 'tell', from: 'm/a', to: 'm/b', life: 0, id: 0, type: 'x', body: 1, count: 0 })
+    from.send({ kind: 'tell', from: 'm/a', to: 'm/b', incarnation: 0, id: 0, type: 'x', body: 1, count: 0 })
     t.notOk(to.hasIncoming, 'a message does not count until it is flushed')
     from.flush()
     t.strictSame([to.hasIncoming, from.hasIncoming], [true, false])

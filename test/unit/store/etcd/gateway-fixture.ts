@@ -114,7 +114,7 @@ export class GatewayFixture {
   }
 
   tell(to: string, type: string, body: unknown): void {
-    this.host.dispatcher.deliver({ kind: 'tell', from: 'test', to, life: 0, id: 0, type, body, count: 0 })
+    this.host.dispatcher.deliver({ kind: 'tell', from: 'test', to, incarnation: 0, id: 0, type, body, count: 0 })
     this.host.scheduleDrain()
   }
 

@@ -140,7 +140,7 @@ export class MemberHarness {
   /** Delivers a message to the member, and returns the ID for looking up the response. */
   deliver(type: string, body: unknown, from = 'root/client', kind: 'ask' | 'tell' | 'open' = 'ask'): number {
     const id = kind === 'tell' ? 0 : ++this.#lastId
-    this.cell.receive({ kind, from, to: self, life: 7, id, type, body, count: 0 })
+    this.cell.receive({ kind, from, to: self, incarnation: 7, id, type, body, count: 0 })
     this.#performEffects()
     return id
   }
@@ -156,7 +156,7 @@ export class MemberHarness {
 
   /** Notifies the member that a peer has died. */
   reportPeerDown(peer: string): void {
-    this.cell.receive({ kind: 'down', from: peer, to: self, life: 0, id: 0, type: '', body: 'killed', count: 0 })
+    this.cell.receive({ kind: 'down', from: peer, to: self, incarnation: 0, id: 0, type: '', body: 'killed', count: 0 })
     this.#performEffects()
   }
 
@@ -194,7 +194,7 @@ export class MemberHarness {
       kind: 'answer',
       from: to,
       to: self,
-      life: ask.life,
+      incarnation: ask.incarnation,
       id: ask.id,
       type: '',
       body: value,

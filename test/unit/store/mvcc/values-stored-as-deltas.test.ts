@@ -103,7 +103,16 @@ t.test('a store that keeps values as deltas returns the same results as one that
 
   const { kvs } = shrinking.keyspace.range(all, shrinking.revision)
   t.ok(kvs.filter(isDelta).length > kvs.length / 4)
-  const envelope = { kind: 'answer', from: 'a', to: 'b', life: 1, id: 1, type: 'range', body: kvs, count: 0 } as const
+  const envelope = {
+    kind: 'answer',
+    from: 'a',
+    to: 'b',
+    incarnation: 1,
+    id: 1,
+    type: 'range',
+    body: kvs,
+    count: 0
+  } as const
   const sent = new Codec().unpack(new Codec().pack([envelope]))[0]?.body as KeyValue[]
   t.strictSame(sent.map(formatKv), kvs.map(formatKv), 'the values survive being sent to another thread')
   t.strictSame(structuredClone(kvs).map(formatKv), kvs.map(formatKv))

@@ -24,7 +24,7 @@ export async function startStorageOnThreads(
   actors: readonly StorageActor[],
   to = actors[0]?.address as string
 ): Promise<StorageHarness & { readonly runtime: ClusterRuntime }> {
-  const runtime = await ClusterRuntime.start({ rosterUrl: catalogUrl })
+  const runtime = await ClusterRuntime.start({ catalogUrl })
   for (const { address, actor, args } of actors) await runtime.startActor(address, actor, args, address)
   await runtime.startActor(probeAddress, 'probe', undefined, probeAddress)
   const unwrap = async <T>(outcome: Promise<Outcome<T>>): Promise<T> => {

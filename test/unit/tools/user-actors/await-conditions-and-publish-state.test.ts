@@ -26,7 +26,7 @@ async function resultsOf(main: string, on = ''): Promise<(string | undefined)[]>
   const real = await runOnThreads({
     system,
     compiled,
-    rosterUrl: catalogUrl,
+    catalogUrl,
     seed: 1,
     schedule: [],
     settleMs: 20_000,

@@ -94,7 +94,7 @@ t.test(
       const { verdict } = await runOnThreads({
         system,
         compiled,
-        rosterUrl: catalogUrl,
+        catalogUrl,
         seed: 1,
         schedule,
         settleMs: 0,

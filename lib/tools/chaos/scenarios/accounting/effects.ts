@@ -90,8 +90,8 @@ export function findObjectsWithoutEffect(objects: readonly ManifestObject[], led
   for (const object of objects) {
     const name = objectName(object)
     // Other APIs have kinds of the same name, with other fields.
-    const isForeign = object.kind === 'NetworkPolicy' && object.apiVersion !== 'networking.k8s.io/v1'
-    const problem = isForeign ? undefined : checksByKind.get(object.kind)?.(object, objects)
+    const isExternal = object.kind === 'NetworkPolicy' && object.apiVersion !== 'networking.k8s.io/v1'
+    const problem = isExternal ? undefined : checksByKind.get(object.kind)?.(object, objects)
     if (problem !== undefined) ledger.withoutEffect(name, `${name} ${problem}.`)
     for (const field of idleFields(object, objects))
       ledger.withoutEffect(name, `A selector in the ${field} of ${name} matches no pod.`)

@@ -12,7 +12,7 @@ export const message = (kind: Envelope['kind'], from: string, to: string, type =
   kind,
   from,
   to,
-  life: 0,
+  incarnation: 0,
   id: 0,
   type,
   body,
