@@ -104,6 +104,7 @@ t.test('the status overview shows leaders, problems and what runs on each machin
   t.equal(
     renderOverview(healthy),
     `cluster      x, up 1m1s, pid 7, 300 MiB
+kubernetes   1.34
 api          https://127.0.0.1:6443
 kubeconfig   /d/kubeconfig
 cluster time 2026-01-01T00:00:00.000Z
