@@ -42,7 +42,7 @@ export function createChaosMethods(callCluster: (method: string, params: unknown
     async (...args: readonly unknown[]): Promise<string> => {
       const targets = args.slice(0, args.findLastIndex(arg => arg !== undefined) + 1)
       const options = typeof targets.at(-1) === 'object' ? (targets.pop() as object) : {}
-      // For backward compatibility, `slow` also accepts the delay as its first argument.
+      // `slow` also accepts the delay as its first argument.
       const delay = action === 'slow' && typeof targets[0] === 'number' ? { delayMs: targets.shift() } : {}
       while (targets.length > 0 && targets.at(-1) === undefined) targets.pop()
       return (await inject({ ...delay, ...options, action, targets: targets })).done
