@@ -14,7 +14,8 @@ const ownRules = [heading, everything, ''].join()
 
 /** Creates a private folder. Git ignores it, unless it already has files of the user or is the working directory. */
 export function makeStateFolder(folder: string): void {
-  fs.mkdirSync(folder, { recursive: true, mode: 0o700 })
+  // With a relative path, Node retries forever if the working directory has been deleted.
+  fs.mkdirSync(path.resolve(folder), { recursive: true, mode: 0o700 })
   ignoreStateFolder(folder, [])
 }
 

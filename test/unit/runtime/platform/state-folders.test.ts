@@ -1,11 +1,12 @@
 // Tests which files git ignores in the folders that kabuki writes to, and the mode of its output files.
 
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
 import { ignoreStateFolder, makeStateFolder, writePrivateOutput } from '../../../../lib/runtime/platform/index.js'
 import { assertMode } from '../../../support/host.js'
+import { skipUnlessLinux } from '../../../support/prerequisites.js'
 
 /** Adds the files, and returns all that `git add .` would stage. */
 function stagedWith(project: string, ...files: string[]): string[] {
@@ -66,4 +67,12 @@ t.test('an output file becomes private even if it existed, and is not replaced',
   writePrivateOutput(file, 'new')
   t.strictSame([readFileSync(file, 'utf8'), statSync(file).ino], ['new', ino])
   assertMode(t, file, 0o600)
+})
+
+t.test('a deleted working directory does not make kabuki hang', { skip: skipUnlessLinux }, async t => {
+  const module = new URL('../../../../lib/runtime/platform/state-folders.js', import.meta.url)
+  const script = `const { makeStateFolder } = await import('${module}'); fs.rmdirSync(process.cwd()); makeStateFolder('a/b')`
+  const options = { cwd: t.testdir(), encoding: 'utf8', timeout: 60_000, killSignal: 'SIGKILL' } as const
+  const { status } = spawnSync(process.execPath, ['--input-type=module', '-e', script], options)
+  t.equal(status, 0)
 })
