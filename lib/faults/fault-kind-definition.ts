@@ -73,10 +73,7 @@ export interface FaultKind<Name extends string = string, Options = object> {
   readonly random?: RandomFaultOptions
 }
 
-/**
- * Controls how `kabuki chaos run` generates this fault at random. Without it, the fault gets its default options and
- * any valid target.
- */
+/** Controls how this fault is generated at random. Without it, the fault gets its default options and any target. */
 interface RandomFaultOptions {
   /** One of these sets of options is chosen at random. */
   readonly options?: readonly object[]
@@ -84,10 +81,7 @@ interface RandomFaultOptions {
   readonly role?: 'store'
   /** The fault is generated only for actors with these roles. */
   readonly roles?: readonly string[]
-  /**
-   * The fault is generated only if it is requested by name, because it destroys data or would change what released
-   * seeds do.
-   */
+  /** The fault is generated only if it is requested by name, because it destroys data. */
   readonly isOptIn?: true
 }
 

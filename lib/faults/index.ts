@@ -1,5 +1,5 @@
-// Faults as values, their catalogue, target syntax, and the injector that applies them to any host. This folder does no
-// I/O.
+// Faults as values, their catalogue, target syntax, the planner of random faults, and the injector that applies them to
+// any host. This folder does no I/O.
 
 export { apiserversOf, RuleCounter, ruleCounterAddress } from './api-rule-counter.js'
 export { awaitResult, type DeferredResult, type FaultSteps, type HostResult } from './await-results-in-generators.js'
@@ -40,7 +40,16 @@ export { formatNames } from './message-formatting.js'
 export { KubeletConditions } from './node-pressure-and-shutdown.js'
 export { bootRequestFor } from './node-reboot-detection.js'
 export { camelCase, defaultOf, type FaultOption, formatExactDuration, formatOption, readOption } from './options.js'
-export { catalogueNamesOf, powerLossName, readFaultNames } from './parse-faults-flag.js'
+export {
+  type CandidateActor,
+  chooseFault,
+  type FaultCandidates,
+  machinesFor,
+  type OptionChoices,
+  targetsPod
+} from './random/choose-fault.js'
+export { readFaultNames, variantsOf } from './random/names.js'
+export { type FaultPlan, type PlannedFault, planFaults, randomSubset } from './random/plan.js'
 export { readFault } from './read-fault.js'
 export { isUnknownName } from './targets/components.js'
 export { targetNamesOf } from './targets/external-nodes.js'

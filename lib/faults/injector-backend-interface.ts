@@ -19,8 +19,13 @@ export type HostAction =
   /** Begins the graceful shutdown of the target, which the conditions keep down afterwards. */
   | { readonly act: 'stop'; readonly target: string }
   | PodAction
-  /** Corrupts the data that a store member has saved. */
-  | { readonly act: 'corrupt'; readonly member: string }
+  /** Corrupts the data that a store member has saved. The options are only set if `corruptsAnyStoreFile` is. */
+  | {
+      readonly act: 'corrupt'
+      readonly member: string
+      readonly bits?: number | undefined
+      readonly truncate?: boolean | undefined
+    }
   /** Corrupts files in the faulty volumes of these pods. */
   | {
       readonly act: 'corruptFiles'

@@ -31,7 +31,7 @@ interface ChaosReport {
 t.test('`kabuki chaos run` rejects an unknown fault and lists the valid ones', async t => {
   const { code, stderr } = await runNode([command, 'chaos', 'run', '--faults', 'kill,meteor'])
   t.equal(code, 2)
-  t.match(stderr, /there is no fault "meteor"\. Use a list of kill, 'kill --power', pause, cut, stop, partition, slow/)
+  t.match(stderr, /there is no fault "meteor"\. Use a list of kill, stop, pause, partition, cut, slow/)
 })
 
 const longOnly = { timeout: timeoutMs + 120_000, skip: skipUnlessLong }

@@ -74,7 +74,7 @@ t.test(
       t.ok(share > 0 && share <= 1, `the share of successful calls (${share}) is above 0 and at most 1`)
       // An outage may have no associated fault. On a busy machine a call can be late before any fault starts, or while
       // the control plane is down.
-      for (const { fault } of outages) if (fault !== null) t.match(fault, /kill-machine/)
+      for (const { fault } of outages) if (fault !== null) t.match(fault, /^kill \S+ --for /)
     }
     const { items } = await cluster.get('pods')
     t.ok(

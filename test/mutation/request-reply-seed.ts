@@ -1,16 +1,19 @@
 // Runs one seed in which actors send requests, reply late, crash and restart. The actors check that each reply belongs
 // to its request, as docs/internals/actor-model.md guarantees. Every request is unique, and the reply echoes it.
 
+import { planFaults, variantsOf } from '../../lib/faults/index.js'
+import { Nemesis } from '../../lib/faults/sim/index.js'
 import { storePorts } from '../../lib/io/simulated/index.js'
 import { type Actor, ask, type Context, type Flow, type Ref, sleep } from '../../lib/runtime/actor/index.js'
-import { Nemesis, type NemesisFaultKind, World } from '../../lib/runtime/sim/index.js'
+import { World } from '../../lib/runtime/sim/index.js'
+import { topLevelSpecOf } from '../support/top-level-actors.js'
 import type { RunnerResult } from './workloads.js'
 
 export interface RequestReplyPlan {
   readonly forMs: number
   readonly troubleEveryMs: number
   readonly troubleLastsMsMax: number
-  readonly troubles: readonly NemesisFaultKind[]
+  readonly troubles: readonly string[]
 }
 
 interface EchoProtocol {
@@ -62,7 +65,13 @@ export function runSeed(seed: number, plan: RequestReplyPlan): RunnerResult {
     world.at(world.nowMs + restartMs, supervise)
   }
   supervise()
-  const { troubles: faultKinds, troubleEveryMs: everyMs, troubleLastsMsMax: durationMsMax } = plan
-  new Nemesis(world, { seed, faultKinds, kindsMin: faultKinds.length, everyMs, durationMsMax }).run(plan.forMs, 0)
+  const { faults } = planFaults(seed, {
+    variants: variantsOf(plan.troubles),
+    everyMs: plan.troubleEveryMs,
+    rateSpread: 5,
+    durationMs: { min: 0, max: plan.troubleLastsMsMax },
+    forMs: plan.forMs
+  })
+  new Nemesis(world, { seed, spec: topLevelSpecOf([server, ...clients]) }).run(faults, plan.forMs)
   return { violations }
 }

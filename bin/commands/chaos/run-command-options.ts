@@ -2,7 +2,7 @@
 
 import { fstatSync } from 'node:fs'
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { catalogueNamesOf, readFaultNames } from '../../../lib/faults/index.js'
+import { readFaultNames } from '../../../lib/faults/index.js'
 import { parseQuantity } from '../../../lib/kubernetes/object/index.js'
 import { parseDuration } from '../../../lib/runtime/std/index.js'
 import { readProbeFlag } from '../../../lib/tools/chaos/experiment/index.js'
@@ -15,7 +15,11 @@ import { type ChaosRunOptions, chaosRun } from './run.js'
 import type { ScenarioOptions } from './scenarios.js'
 
 const parseFaultKinds = (text: string): readonly string[] =>
-  readFaultNames(text, { supported: liveFaultKinds, unsupportedReason: name => `only \`kabuki sim\` supports ${name}` })
+  readFaultNames(text, {
+    faults: liveFaultKinds,
+    hasPods: true,
+    unsupportedReason: name => `only \`kabuki sim\` supports ${name}`
+  })
 
 const scenarioNames = scenarios.map(({ name }) => name).join(', ')
 
@@ -135,7 +139,7 @@ export const define = (command: Command): void =>
     .option('--no-check', 'send no API requests, and check only your workloads and probes')
     .option(
       '--faults <list>',
-      `comma-separated faults to inject: ${catalogueNamesOf(liveFaultKinds).join(', ')}; default: all but stop and terminate`,
+      `comma-separated faults to inject: ${liveFaultKinds.join(', ')}; default: all but terminate`,
       parseFaultKinds
     )
     .optionsGroup('Manifests and experiments:')

@@ -1,15 +1,14 @@
 // Defines the options of `kabuki sim`.
 
 import { type Command, InvalidArgumentError } from 'commander'
-import type { WorkloadName } from '../../../lib/tools/sim-command/workloads/index.js'
+import { isWorkload, type WorkloadName } from '../../../lib/tools/sim-command/workloads/index.js'
 import { durationParser, integerParser, outputOption, parseFilePath } from '../../arguments.js'
 import { withJunit } from './junit.js'
-import { type SimOptions, sim, workloadNames, workloadOf } from './sim.js'
+import { type SimOptions, sim, workloadNames } from './sim.js'
 
 const parseWorkload = (text: string): WorkloadName | 'all' => {
-  const name = workloadOf(text)
-  if (name === undefined) throw new InvalidArgumentError(`one of ${workloadNames.join(', ')}`)
-  return name
+  if (text === 'all' || isWorkload(text)) return text
+  throw new InvalidArgumentError(`one of ${workloadNames.join(', ')}`)
 }
 
 const parseStrikes = (text: string): readonly number[] =>

@@ -3,9 +3,8 @@
 import { accessSync, constants } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import * as path from 'node:path'
-import { readFaultNames } from '../../../lib/faults/index.js'
 import { seedModuleUrlOf, seedPoolUrl } from '../../../lib/hosts/simulator/node/index.js'
-import { formatDuration, getOwn } from '../../../lib/runtime/std/index.js'
+import { formatDuration } from '../../../lib/runtime/std/index.js'
 import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
 import { exitCodeOf, type Judgement } from '../../../lib/tools/findings/index.js'
 import {
@@ -21,9 +20,9 @@ import {
 } from '../../../lib/tools/sim-command/search/index.js'
 import {
   isFailing,
-  isWorkload,
   type RunOptions,
   type RunVerdict,
+  readWorkloadFaults,
   replayCommandOf,
   type WorkloadName,
   workloads
@@ -58,14 +57,7 @@ export interface SimOptions {
   readonly output: 'text' | 'json'
 }
 
-/** Workload names from earlier releases, so that the commands printed by those releases still reproduce their runs. */
-const aliases: Readonly<Record<string, WorkloadName>> = { store: 'kv', cluster: 'kubernetes' }
 export const workloadNames: readonly string[] = [...Object.keys(workloads), 'all']
-
-export function workloadOf(name: string): WorkloadName | 'all' | undefined {
-  const canonical = getOwn(aliases, name) ?? name
-  return canonical === 'all' || isWorkload(canonical) ? canonical : undefined
-}
 
 /** Each workload's share of the seeds in `--workload all`. A cluster seed takes ten times as long as a store seed. */
 const shares: Readonly<Record<WorkloadName, number>> = {
@@ -197,11 +189,8 @@ function runOptionsOf(
   }
 }
 
-function faultsOf(workload: WorkloadName, text: string): readonly string[] {
-  if (text === 'none') return []
-  const unsupportedReason = (name: string): string => `the ${workload} workload does not support ${name}`
-  return [...new Set(readFaultNames(text, { supported: workloads[workload].faults, unsupportedReason }))]
-}
+const faultsOf = (workload: WorkloadName, text: string): readonly string[] =>
+  text === 'none' ? [] : readWorkloadFaults(workloads[workload], text)
 
 async function shrinkFailures(
   getPool: () => SeedPool,

@@ -1,5 +1,6 @@
 // Formats the results of a search of built-in workloads as text.
 
+import { formatFault } from '../../../lib/faults/index.js'
 import { quoteShellArg } from '../../../lib/hosts/threads/index.js'
 import { firstLines, formatCount, formatDuration, formatWrappedList } from '../../../lib/runtime/std/index.js'
 import { countViolations } from '../../../lib/tools/checkers/index.js'
@@ -223,17 +224,11 @@ const sizeOf = ({ strikes, clients, watchers, operations, virtualMs }: SeedRespo
   `${formatCount(strikes.length, 'fault')}, ${formatCount(clients, 'client')}, ${formatCount(watchers, 'watcher')}, ${formatCount(operations, 'operation')} and ${formatDuration(virtualMs)}`
 
 function strikeLines({ strikes }: SeedResponse): string[] {
-  const lines = strikes.slice(0, strikesShownMax).map(({ number, atMs, kind, faults, lastsMs }) => {
-    const lasts = lastsMs === Number.POSITIVE_INFINITY ? '' : ` for ${Math.round(lastsMs)} ms`
-    return `    ${number}: ${kind} at ${Math.round(atMs)} ms${lasts}: ${faults.slice(0, 4).map(formatFault).join('; ')}${faults.length > 4 ? `; and ${faults.length - 4} more` : ''}`
-  })
+  const lines = strikes
+    .slice(0, strikesShownMax)
+    .map(({ number, atMs, fault }) => `    ${number}: at ${Math.round(atMs)} ms: ${formatFault(fault)}`)
   return strikes.length > strikesShownMax ? [...lines, `    and ${strikes.length - strikesShownMax} more`] : lines
 }
-
-const formatFault = (fault: object): string =>
-  Object.values(fault)
-    .map(value => (typeof value === 'number' ? Number(value.toPrecision(3)) : value))
-    .join(' ')
 
 const indent = (text: string): string =>
   text

@@ -11,6 +11,7 @@ import { formatDuration } from '../../runtime/std/index.js'
 import { addEffect } from '../down-and-paused-actors.js'
 import { FaultError } from '../fault.js'
 import type { FaultKind, ResolvedFault } from '../fault-kind-definition.js'
+import type { HostAction } from '../injector-backend-interface.js'
 import type { ComponentInfo, FaultTopology } from '../targets/topology.js'
 import { describeDisks, diskOrVolumeRejection, missingVolumeWarnings, storeMembersOf } from './disk-faults.js'
 
@@ -48,7 +49,7 @@ export const corruptDisk: FaultKind<'corrupt-disk', CorruptOptions> = {
   rejection(resolved, topology) {
     const risksStore = resolved.hit.machines.length > 0 && resolved.fault.acceptLoss !== true
     return (
-      optionRejection(resolved) ??
+      optionRejection(resolved, topology) ??
       diskOrVolumeRejection(resolved, topology) ??
       (risksStore ? dataLossRejection(resolved, topology) : undefined)
     )
@@ -60,10 +61,7 @@ export const corruptDisk: FaultKind<'corrupt-disk', CorruptOptions> = {
   actions: ({ fault: { forMs, path, bits, truncate }, hit }) =>
     hit.pods.length > 0
       ? [{ act: 'corruptFiles', pods: hit.pods, path, bits, truncate }]
-      : hit.machines.flatMap(machine => [
-          { act: 'corrupt', member: `${machine}/store` },
-          { act: 'kill', target: `${machine}/store`, power: false, stayDown: false, forMs }
-        ]),
+      : hit.machines.flatMap(machine => memberActions(`${machine}/store`, { forMs, bits, truncate })),
   resultMessage(resolved, descriptions) {
     if (resolved.hit.pods.length > 0) return descriptions.join('\n')
     const { forMs, acceptLoss } = resolved.fault
@@ -74,7 +72,18 @@ export const corruptDisk: FaultKind<'corrupt-disk', CorruptOptions> = {
   sentence: ({ targets: [target] }) => `You corrupt the disk of ${target}`
 }
 
-function optionRejection({ fault, hit }: ResolvedFault<CorruptOptions>): string | undefined {
+/** Like a pod, a member keeps running if bits are flipped and the fault has no duration. */
+function memberActions(
+  member: string,
+  { forMs, bits, truncate }: { forMs: number | undefined; bits: number | undefined; truncate: boolean | undefined }
+): HostAction[] {
+  const corrupt: HostAction = { act: 'corrupt', member, bits, truncate }
+  if (bits !== undefined && forMs === undefined) return [corrupt]
+  return [corrupt, { act: 'kill', target: member, power: false, stayDown: false, forMs }]
+}
+
+function optionRejection({ fault, hit }: ResolvedFault<CorruptOptions>, topology: FaultTopology): string | undefined {
+  if (hit.pods.length === 0 && topology.corruptsAnyStoreFile === true) return undefined
   const podOption = (['path', 'bits', 'truncate'] as const).find(name => fault[name] !== undefined)
   if (hit.pods.length === 0) return podOption && `--${podOption} applies only to a pod: name one, such as pod/db-0`
   if (fault.acceptLoss === true) return '--accept-loss applies only to a store member: remove it'

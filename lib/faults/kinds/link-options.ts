@@ -38,6 +38,7 @@ export function probabilisticLinkFault(
       share: { type: 'share', flag: 'share', help: `the fraction of messages that are ${participle}`, default: 0.1 },
       oneWay
     },
+    random: { options: [0.05, 0.2, 0.6].map(share => ({ share })) },
     warnings: (resolved, topology) => [
       ...linkWarnings(resolved, topology),
       ...(field === 'loss'

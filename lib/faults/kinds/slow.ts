@@ -30,7 +30,15 @@ export const slow: FaultKind<'slow', { readonly delayMs: number; readonly jitter
     },
     oneWay
   },
-  random: { options: [{ delayMs: 5 }, { delayMs: 50 }, { delayMs: 150 }, { delayMs: 20, jitterMs: 80 }] },
+  random: {
+    options: [
+      { delayMs: 5 },
+      { delayMs: 50 },
+      { delayMs: 150 },
+      { delayMs: 20, jitterMs: 80 },
+      { delayMs: 200, jitterMs: 400 }
+    ]
+  },
   warnings: (resolved, topology) =>
     [linkWarnings, firstPacketWarnings, nodePortWarnings].flatMap(warn => warn(resolved, topology)),
   addConditions(conditions, { fault: { delayMs, jitterMs }, hit }) {

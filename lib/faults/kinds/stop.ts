@@ -30,7 +30,7 @@ export const stop: FaultKind<'stop'> = {
     return formatLines(hit.parts.map(({ name }) => `stopping ${name}; ${downtimeOf(name)}`))
   },
   sentence: ({ targets: [target] }) => `You stop ${target}`,
-  random: { isOptIn: true, roles }
+  random: { roles }
 }
 
 function rejectionOf({ kind, name }: ComponentTarget, { machines, parts }: FaultTopology): string | undefined {

@@ -3,7 +3,7 @@
 // once as unreachable, or get no response at all if it has no power.
 
 import { machineOf } from '../../runtime/actor/index.js'
-import { changeWorld, powerLostReason, type SimClient, type World } from '../../runtime/sim/index.js'
+import { powerLostReason, type SimClient, type World } from '../../runtime/sim/index.js'
 import {
   addEffect,
   type ComponentConditions,
@@ -90,7 +90,9 @@ export class SimulatedComponentFaults {
     for (const components of this.#booting) addEffect(parts, components, 'isDown')
     const commands = supervisorCommands(this.#lastSent, parts)
     this.#lastSent = parts
-    for (const { machine, type, body } of commands) this.#client.tell(supervisorOf(machine), type, body)
+    world.holdTopLevelActors(Object.keys(parts))
+    for (const { machine, type, body } of commands)
+      if (world.isRunning(supervisorOf(machine))) this.#client.tell(supervisorOf(machine), type, body)
   }
 
   #catchLateStarts(): void {
@@ -106,10 +108,10 @@ export class SimulatedComponentFaults {
     const before = this.#pauses
     const { threads, actors } = pausesOf(this.#conditions.parts, this.#listComponents())
     this.#pauses = { threads, actors }
-    for (const actor of actors) changeWorld(world, { fault: 'pauseActor', actor })
-    for (const thread of threads) changeWorld(world, { fault: 'pauseThread', thread })
-    for (const actor of before.actors) if (!actors.has(actor)) changeWorld(world, { fault: 'resumeActor', actor })
-    for (const thread of before.threads) if (!threads.has(thread)) changeWorld(world, { fault: 'resumeThread', thread })
+    for (const actor of actors) world.setActorPaused(actor, true)
+    for (const thread of threads) world.setThreadPaused(thread, true)
+    for (const actor of before.actors) if (!actors.has(actor)) world.setActorPaused(actor, false)
+    for (const thread of before.threads) if (!threads.has(thread)) world.setThreadPaused(thread, false)
   }
 
   // Actions
@@ -145,8 +147,8 @@ export class SimulatedComponentFaults {
     const { kind, holdable } = this.#resolveTarget(name)
     const isBooting = kind === 'machine' && !power && needsRunningTarget(action)
     if (isBooting) this.#boot(holdable)
-    if (kind === 'machine') changeWorld(world, { fault: 'crashMachine', machine: name, power })
-    else if (kind === 'actor') changeWorld(world, { fault: 'crashActor', actor: name })
+    if (kind === 'machine') world.killMachine(name, power)
+    else if (kind === 'actor') world.killActor(name)
     else world.killThread(name, power ? powerLostReason : 'killed')
     this.#notifySupervisors()
     // If the machine still has power, bring it back at once, so that requests to it fail as unreachable.

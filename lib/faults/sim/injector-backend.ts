@@ -23,7 +23,6 @@ import {
   type FaultTopology,
   type HostAction,
   type HostResult,
-  isFaultTarget,
   KubeletConditions,
   needsRunningTarget,
   performOnPod,
@@ -34,17 +33,25 @@ import type { AdvancedTime } from './advanced-time.js'
 import { SimulatedApiRules } from './api-rules.js'
 import { type PlannedMachine, type SimulatedClusterSpec, supervisorOf } from './cluster-spec.js'
 import { SimulatedComponentFaults } from './component-faults.js'
-import { corruptMemberLog, setDisks } from './disk-faults.js'
+import { corruptMember, setDisks } from './disk-faults.js'
 import { componentsOf, machinesOf } from './topology.js'
 import { deferFlow, runSteps } from './virtual-time-generator-runner.js'
+
+export type SimulatedHostSpec = Pick<SimulatedClusterSpec, 'machines' | 'controllersOf' | 'sendsDatagrams'>
 
 export interface SimulatedHostOptions {
   readonly world: World
   readonly advancedTime: AdvancedTime
   /** The client through which the host sends messages. It runs on a machine that faults do not affect. */
   readonly client: SimClient
-  readonly spec: SimulatedClusterSpec
-  readonly apiOf: (ctx: ClientContext) => ApiClient
+  readonly spec: SimulatedHostSpec
+  /**
+   * True for the host of a nemesis, which tests harder than a user can. A one-way cut lets the other direction pass,
+   * corruption can hit any file of a store member, and a member is not told that its disk has become full.
+   */
+  readonly isNemesis?: true
+  /** Without it, faults cannot target pods. */
+  readonly apiOf?: (ctx: ClientContext) => ApiClient
   /** Tells the injector that a node that is shutting down has terminated its pods. */
   readonly powerOff: (machine: string) => FaultSteps<void>
 }
@@ -74,7 +81,6 @@ function schedule(setTimer: (run: () => void) => void, steps: () => FaultSteps<u
 
 export class SimulatedHost implements FaultHost {
   readonly #options: SimulatedHostOptions
-  readonly #machines: readonly PlannedMachine[]
   readonly #components: SimulatedComponentFaults
   readonly #kubelets: KubeletConditions
   readonly #rules: SimulatedApiRules
@@ -83,14 +89,7 @@ export class SimulatedHost implements FaultHost {
   constructor(options: SimulatedHostOptions) {
     const { world, client, powerOff } = options
     this.#options = options
-    this.#machines = options.spec.machines.filter(({ name }) => name !== rootMachine)
-    const targets = options.spec.machines.map(machine => ({
-      ...machine,
-      children: machine.children.filter(isFaultTarget)
-    }))
-    this.#components = new SimulatedComponentFaults(world, client, () =>
-      componentsOf(world, { ...options.spec, machines: targets })
-    )
+    this.#components = new SimulatedComponentFaults(world, client, () => componentsOf(world, options.spec))
     this.#rules = new SimulatedApiRules(world, client, this.#machines)
     this.#kubelets = new KubeletConditions({
       // A node's shutdown belongs to the cluster, so it continues during an advance.
@@ -99,6 +98,10 @@ export class SimulatedHost implements FaultHost {
       clusterMs: () => world.cluster.readAt(world.timeline.nowUs),
       powerOff
     })
+  }
+
+  get #machines(): readonly PlannedMachine[] {
+    return this.#options.spec.machines.filter(({ name }) => name !== rootMachine)
   }
 
   nowMs(): number {
@@ -110,7 +113,8 @@ export class SimulatedHost implements FaultHost {
   }
 
   record(entry: FaultEntry): void {
-    this.#options.world.record(`${rootMachine}/main`, entry)
+    const { world, isNemesis } = this.#options
+    world.record(isNemesis === true ? 'nemesis' : `${rootMachine}/main`, entry)
   }
 
   parts(): readonly ComponentInfo[] {
@@ -118,14 +122,15 @@ export class SimulatedHost implements FaultHost {
   }
 
   topology({ pods }: TopologyQuery): HostResult<FaultTopology> {
+    const { apiOf, isNemesis } = this.#options
     const snapshot = (): FaultTopology => ({
       machines: machinesOf(this.#machines, name => this.#applied.gone.includes(name)),
       parts: this.parts(),
       runtimes: ['simulated'],
-      pods: []
+      pods: [],
+      ...(isNemesis && { corruptsAnyStoreFile: true })
     })
-    const { apiOf } = this.#options
-    if (!pods) return snapshot()
+    if (!pods || apiOf === undefined) return snapshot()
     return this.#runFlow(function* (ctx): Flow<FaultTopology> {
       const list = yield* apiOf(ctx).list(resources.pods, { timeoutMs: replyTimeoutMs })
       return list.ok
@@ -158,22 +163,19 @@ export class SimulatedHost implements FaultHost {
   }
 
   applyConditions(conditions: FaultConditions): HostResult<void> {
-    const { world, client } = this.#options
+    const { world, client, spec, isNemesis } = this.#options
     const before = this.#applied
     this.#applied = conditions
     for (const machine of before.gone.filter(name => !conditions.gone.includes(name)))
       for (const child of this.#childrenOf(machine)) client.tell(supervisorOf(machine), 'add', child)
     this.#components.applyConditions(conditions)
-    const stalled = this.#options.spec.sendsDatagrams === true ? [] : stalledLinksOf(conditions.links)
+    const stalled = spec.sendsDatagrams === true || isNemesis === true ? [] : stalledLinksOf(conditions.links)
     setLinkConditions(world, conditions.links, stalled)
     world.setClocks(conditions.clocks)
     for (const steps of this.#kubelets.applyConditions(conditions)) runSteps(steps, () => {})
-    setDisks(
-      world,
-      client,
-      conditions.disks,
-      machine => !this.#machines.some(candidate => candidate.name === machine && candidate.hasDisk)
-    )
+    const hasMember = (machine: string): boolean =>
+      !this.#machines.some(({ name, hasDisk }) => name === machine && hasDisk)
+    setDisks(world, client, conditions.disks, machine => isNemesis !== true && hasMember(machine))
     if (JSON.stringify(conditions.pods) !== JSON.stringify(before.pods)) this.#setPodFaults(conditions.pods)
     return this.#rules.enforce(conditions.api)
   }
@@ -199,7 +201,7 @@ export class SimulatedHost implements FaultHost {
       case 'corruptFiles':
         throw new Error('the simulator has no faulty volumes: use --runtime runc')
       case 'corrupt':
-        return corruptMemberLog(this.#options.world, action.member)
+        return corruptMember(this.#options.world, action)
       default:
         return unreachable(action)
     }

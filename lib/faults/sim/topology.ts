@@ -3,7 +3,7 @@
 import { type Leadership, leaderFlagsOf, leadershipOf } from '../../kubernetes/health/index.js'
 import { type ActorFacts, type ActorMetrics, machineOf } from '../../runtime/actor/index.js'
 import type { World } from '../../runtime/sim/index.js'
-import type { ComponentInfo, MachineInfo } from '../index.js'
+import { type ComponentInfo, isFaultTarget, type MachineInfo } from '../index.js'
 import type { PlannedMachine, SimulatedClusterSpec } from './cluster-spec.js'
 
 const managerRole = 'controller-manager'
@@ -18,7 +18,10 @@ export const machinesOf = (machines: readonly PlannedMachine[], isGone: (machine
     ...(isGone(name) && { isGone: true })
   }))
 
-export function componentsOf(world: World, { machines, controllersOf }: SimulatedClusterSpec): ComponentInfo[] {
+export function componentsOf(
+  world: World,
+  { machines, controllersOf }: Pick<SimulatedClusterSpec, 'machines' | 'controllersOf'>
+): ComponentInfo[] {
   const threads = machines.flatMap(({ name }) => [...(world.findMachine(name)?.threads.values() ?? [])])
   const actors = new Map<string, ActorMetrics>()
   for (const { dispatcher } of threads)
@@ -28,7 +31,7 @@ export function componentsOf(world: World, { machines, controllersOf }: Simulate
     if (!world.isRunning(address)) return 'down'
     return world.threadOf(address)?.isPaused === true || actors.get(address)?.paused === true ? 'paused' : 'running'
   }
-  const children = machines.flatMap(machine => machine.children)
+  const children = machines.flatMap(machine => machine.children).filter(isFaultTarget)
   const leadershipOfRole = (role: string): Leadership => {
     const addresses = children.filter(({ actor }) => actor === role).map(({ address }) => address)
     return leadershipOf(addresses.map(address => ({ address, state: stateOf(address), facts: factsOf(address) })))

@@ -22,6 +22,8 @@ export interface FaultTopology {
   readonly bypasses?: readonly LinkBypass[]
   /** The mounted volumes of the StorageClass `faulty`. */
   readonly faultyVolumes?: readonly FaultyVolumeInfo[]
+  /** True if the host can flip bits in any file of a store member, or truncate it, as it can for a pod. */
+  readonly corruptsAnyStoreFile?: boolean
 }
 
 interface FaultyVolumeInfo {

@@ -1,7 +1,7 @@
 // Implements the clocks of a simulated machine. Both derive from virtual time, which actors cannot read. A machine's
 // monotonic clock has an arbitrary origin and drifts. The cluster clock gives the time of day.
 //
-// Neither clock ever goes backwards, however it is adjusted.
+// Neither clock ever goes backwards. Clock faults apply on top of them, as on threads (actor/machine-clock.ts).
 
 /** A machine's monotonic clock or the cluster clock, defined by an origin and a rate. It can only jump forward. */
 export class SimClock {
@@ -38,33 +38,5 @@ export class SimClock {
 
   jump(byMs: number): void {
     this.#originMs += Math.max(0, byMs)
-  }
-}
-
-/** A machine's view of the cluster clock. If it is set back, it stops until time has caught up. */
-export class WallClock {
-  readonly #cluster: SimClock
-  #skewMs = 0
-  #latestReadingMs = 0
-
-  constructor(cluster: SimClock) {
-    this.#cluster = cluster
-  }
-
-  readAt(us: number): number {
-    const ms = this.#cluster.readAt(us) + this.#skewMs
-    if (ms > this.#latestReadingMs) this.#latestReadingMs = ms
-    return this.#latestReadingMs
-  }
-
-  virtualUsOf(ms: number, nowUs: number): number {
-    if (ms <= this.readAt(nowUs)) return nowUs
-    const us = this.#cluster.virtualUsOf(ms - this.#skewMs)
-    // Subtracting the skew can cause a rounding error, so make sure that the result is in the future.
-    return this.readAt(nowUs) < ms && us <= nowUs ? nowUs + 1 : us
-  }
-
-  setSkew(ms: number): void {
-    this.#skewMs = ms
   }
 }

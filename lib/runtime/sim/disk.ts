@@ -10,13 +10,9 @@ export interface DiskOptions {
   /** The typical duration of a sync. Each sync takes 0.5 to 1.5 times this long, and occasionally 20 times. */
   readonly syncUs: number
   readonly capacityBytes: number
+  /** The fraction of power losses that are certain to tear the write in progress. The others do so only sometimes. */
+  readonly tearShare?: number
 }
-
-/**
- * Healing a slow disk does not speed up a sync that has already started. This limit keeps such a sync from outlasting
- * the fault-free phase of a run.
- */
-const syncUsMax = 2_000_000
 
 export const diskDefaults: DiskOptions = { syncUs: 200, capacityBytes: 1 << 30 }
 
@@ -34,12 +30,9 @@ export class MachineDisk {
   readonly #random: Random
   readonly #volumes = new Map<string, SimVolume>()
   #usedBytes = 0
-  slowFactor = 1 // Multiplies the duration of a sync.
   delayMs = 0 // This is added to the duration of a sync.
   full = false
   failShare = 0 // The fraction of syncs that fail.
-  // If set, the next power loss always tears the write in progress. Otherwise it does so only sometimes.
-  tearsOnPowerLoss = false
 
   constructor(options: DiskOptions, random: Random) {
     this.#options = options
@@ -69,11 +62,7 @@ export class MachineDisk {
   syncUs(): number {
     const roll = this.#random()
     const factor = roll > 1 - slowSyncShare ? 20 : 0.5 + roll
-    return (
-      1 +
-      Math.min(syncUsMax, Math.floor(this.#options.syncUs * factor * this.slowFactor)) +
-      Math.floor(this.delayMs * 1000)
-    )
+    return 1 + Math.floor(this.#options.syncUs * factor) + Math.floor(this.delayMs * 1000)
   }
 
   fits(bytes: number): boolean {
@@ -90,39 +79,15 @@ export class MachineDisk {
    * truncated.
    */
   crash(isPowerLoss: boolean): void {
-    for (const volume of this.#volumes.values()) volume.crash(isPowerLoss, this.tearsOnPowerLoss)
-    if (isPowerLoss) this.tearsOnPowerLoss = false
-  }
-
-  /**
-   * Flips a bit in the journal or a file of `owner`, or of a random volume if no owner is given. Returns false if there
-   * is no data.
-   */
-  corrupt(owner?: string): boolean {
-    return this.#pickVolume(owner)?.corrupt() ?? false
-  }
-
-  /** Deletes or truncates files of a volume, but keeps its journal mark. The volume's owner must not be running. */
-  loseFiles(loss: FileLossKind, owner?: string): void {
-    this.#pickVolume(owner)?.loseFiles(loss)
-  }
-
-  #pickVolume(owner: string | undefined): SimVolume | undefined {
-    const volumes =
-      owner === undefined ? [...this.#volumes.values()].filter(volume => volume.usedBytes > 0) : [this.volume(owner)]
-    return volumes[integerBelow(this.#random, volumes.length)]
+    const { tearShare = 0 } = this.#options
+    const isTorn = isPowerLoss && tearShare > 0 && this.#random() < tearShare
+    for (const volume of this.#volumes.values()) volume.crash(isPowerLoss, isTorn)
   }
 
   setCondition({ delayMs = 0, isFull = false, failShare = 0 }: DiskCondition = {}): void {
     this.delayMs = delayMs
     this.full = isFull
     this.failShare = failShare
-  }
-
-  heal(): void {
-    this.setCondition()
-    this.slowFactor = 1
-    this.tearsOnPowerLoss = false
   }
 }
 
@@ -222,6 +187,7 @@ export class SimVolume {
     }
   }
 
+  /** Flips a bit in the journal or in a file. Returns false if there is no data. */
   corrupt(): boolean {
     const journals = this.#segments
       .filter(journal => journal.length > 0)
@@ -247,6 +213,7 @@ export class SimVolume {
     return true
   }
 
+  /** Deletes or truncates files, but keeps the journal mark. The volume's owner must not be running. */
   loseFiles(loss: FileLossKind): void {
     const targetIndex = integerBelow(this.#random, this.#segments.length + this.#files.size)
     const isAffected = (index: number): boolean => loss === 'folder' || index === targetIndex

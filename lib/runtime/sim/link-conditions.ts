@@ -22,7 +22,6 @@ export function setLinkConditions(
     const { cut, delayMs = 0, jitterMs = 0, loss = 0, duplicate = 0, reorder = 0 } = links[linkKey] ?? {}
     Object.assign(machineLink, {
       isStalled: stalledLinks.has(linkKey),
-      slowFactor: 1,
       addedDelayUs: delayMs * 1000,
       jitterUs: jitterMs * 1000,
       loss,

@@ -39,7 +39,6 @@ export class MachineLink {
   readonly held: HeldDelivery[] = []
   cut = false
   isStalled = false // Messages are lost, because they stand for TCP and the opposite link drops everything.
-  slowFactor = 1 // Multiplies the delay.
   addedDelayUs = 0
   jitterUs = 0 // Up to this much is added to each delay.
   loss = 0 // A probability from 0 to 1.
@@ -51,17 +50,6 @@ export class MachineLink {
     this.to = to
     this.baseDelayUs = baseUs
     this.exempt = exempt
-  }
-
-  clearFaults(): void {
-    this.cut = false
-    this.isStalled = false
-    this.slowFactor = 1
-    this.addedDelayUs = 0
-    this.jitterUs = 0
-    this.loss = 0
-    this.duplicate = 0
-    this.reorder = 0
   }
 }
 

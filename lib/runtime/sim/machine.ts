@@ -1,7 +1,7 @@
-// A simulated machine is a failure domain. It has threads that start and stop together, its own clocks, and a disk.
+// A simulated machine is a failure domain. It has threads that start and stop together, its own clock, and a disk.
 
 import { integerBelow, type Random } from '../std/index.js'
-import { SimClock, WallClock } from './clock.js'
+import { SimClock } from './clock.js'
 import { type DiskOptions, MachineDisk } from './disk.js'
 import { SimThread } from './thread.js'
 import type { World } from './world.js'
@@ -13,7 +13,6 @@ const driftMax = 50e-6 // The typical drift of a quartz clock.
 export class SimMachine {
   readonly name: string
   readonly real: SimClock
-  readonly wall: WallClock
   readonly disk: MachineDisk
   readonly threads = new Map<string, SimThread>()
   /** A pseudo-thread that rejects messages to actors that are not running on this machine. */
@@ -21,12 +20,11 @@ export class SimMachine {
   up = true
   readonly #world: World
 
-  constructor(world: World, name: string, random: Random, cluster: SimClock, disk: DiskOptions, exempt: boolean) {
+  constructor(world: World, name: string, random: Random, disk: DiskOptions, exempt: boolean) {
     this.#world = world
     this.name = name
     const drift = exempt ? 0 : (2 * random() - 1) * driftMax
     this.real = new SimClock(integerBelow(random, originMsMax), 1 + drift)
-    this.wall = new WallClock(cluster)
     this.disk = new MachineDisk(disk, random)
     this.kernel = new SimThread(world, this, `${name}/`)
   }

@@ -194,7 +194,7 @@ export class SimNetwork {
     return (
       1 +
       Math.floor(
-        machineLink.baseDelayUs * factor * machineLink.slowFactor +
+        machineLink.baseDelayUs * factor +
           machineLink.addedDelayUs +
           (machineLink.jitterUs > 0 ? machineLink.jitterUs * this.#random() : 0)
       )

@@ -11,11 +11,8 @@ import {
   summarizeMessage,
   type TraceRecord
 } from '../trace/index.js'
-import type { WorldChange } from './apply-and-heal-faults.js'
-import { describeWorldChange, isHarmful } from './describe-fault-or-repair.js'
 import type { SimThread } from './thread.js'
 import type { World } from './world.js'
-import { WorldChangeHistory } from './world-change-history.js'
 
 export interface WorldObserver {
   record(record: TraceRecord): void
@@ -45,7 +42,6 @@ const inFlightMessagesMax = 100_000
 
 /** Converts the events of a world into records for its observer. */
 export class ObserverFeed {
-  readonly changes = new WorldChangeHistory(entry => this.#world.record('nemesis', entry))
   readonly #observer: WorldObserver
   #inFlight = new Map<number, InFlightMessage>() // The messages in flight, by stamp.
   // Older messages, dropped all at once because deleting them one by one makes a Map slow.
@@ -63,7 +59,7 @@ export class ObserverFeed {
     this.#observer = observer
     this.#world = world
     world.trace.listen(({ atUs, address, event, fields }) => {
-      if (address !== 'nemesis' && event !== 'ended') observer.record({ what: 'note', atUs, address, event, fields })
+      if (event !== 'ended') observer.record({ what: 'note', atUs, address, event, fields })
     })
     this.reportClock()
   }
@@ -194,15 +190,6 @@ export class ObserverFeed {
     })
   }
 
-  reportChange(fault: WorldChange): void {
-    this.changes.add(fault)
-    const targets = ['actor', 'thread', 'machine', 'from'].flatMap(name =>
-      name in fault ? [String((fault as never)[name])] : []
-    )
-    const action = 'from' in fault ? `${fault.fault}Way` : fault.fault
-    this.reportAction(action, describeWorldChange(fault), targets, isHarmful(fault))
-  }
-
   reportAction(action: string, text: string, targets: readonly string[], isHarm: boolean, atUs = this.#nowUs): void {
     this.#observer.record({ what: 'deed', atUs, deed: action, text, targets, isHarm })
   }
@@ -230,11 +217,8 @@ export class ObserverFeed {
     const links = [...this.#world.network.machineLinks()]
     const cuts = links.filter(({ cut }) => cut).map(({ from, to }) => `${from}>${to}`)
     const slow = links
-      .filter(link => link.slowFactor !== 1 || link.addedDelayUs > 0)
-      .map(({ from, to, slowFactor, baseDelayUs, addedDelayUs }) => [
-        `${from}>${to}`,
-        (slowFactor * baseDelayUs + addedDelayUs) / 1000
-      ])
+      .filter(link => link.addedDelayUs > 0)
+      .map(({ from, to, baseDelayUs, addedDelayUs }) => [`${from}>${to}`, (baseDelayUs + addedDelayUs) / 1000])
     return { what: 'network', atUs: this.#nowUs, cuts, slowMs: Object.fromEntries(slow) }
   }
 

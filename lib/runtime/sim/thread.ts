@@ -232,7 +232,7 @@ export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
     this.#armedReal = real
     this.#armedCluster = cluster
     const { timeline } = this.#world
-    const atUs = Math.min(this.machine.real.virtualUsOf(real), this.machine.wall.virtualUsOf(cluster, timeline.nowUs))
+    const atUs = Math.min(this.machine.real.virtualUsOf(real), this.#world.cluster.virtualUsOf(cluster))
     if (atUs === Number.POSITIVE_INFINITY) timeline.remove(this.#wakeup)
     else timeline.schedule(this.#wakeup, Math.max(atUs, this.#busyUntilUs))
   }
@@ -280,7 +280,7 @@ export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
   #readClocks(): void {
     this.#nowUs = this.#world.timeline.nowUs
     this.#nowMs = this.machine.real.readAt(this.#nowUs)
-    this.#clusterMs = this.machine.wall.readAt(this.#nowUs)
+    this.#clusterMs = this.#world.cluster.readAt(this.#nowUs)
   }
 
   nextIncarnation(): number {

@@ -127,6 +127,7 @@ export class World {
   readonly #turnRandom: Random
   interceptor: Interceptor | undefined
   clockSettings: ClockSettings = {}
+  #heldRoots: ReadonlySet<string> = new Set()
   #lastIncarnation = 0
   #client: SimClient | undefined
 
@@ -245,10 +246,7 @@ export class World {
       this.timeline.scheduleCall(this.timeline.nowUs + 1000, () => this.advanceCluster(byMs - advanceStepMs))
   }
 
-  /**
-   * Sets the clock faults of the given machines and clears all others. They add to the changes that a nemesis makes to
-   * `SimMachine.real` and `SimMachine.wall`.
-   */
+  /** Sets the clock faults of the given machines and clears all others. */
   setClocks(conditions: Readonly<Record<string, ClockCondition>>): void {
     this.clockSettings = clockSettingsOf(conditions, this.clockSettings, this.cluster.readAt(this.timeline.nowUs))
     for (const { threads } of this.machines.values())
@@ -266,14 +264,7 @@ export class World {
     let machine = this.machines.get(name)
     if (machine === undefined) {
       const disk = { ...diskDefaults, ...this.options.disk }
-      machine = new SimMachine(
-        this,
-        name,
-        seededRandom(forkSeed(this.random)),
-        this.cluster,
-        disk,
-        name === rootMachine
-      )
+      machine = new SimMachine(this, name, seededRandom(forkSeed(this.random)), disk, name === rootMachine)
       this.machines.set(name, machine)
     }
     return machine
@@ -291,12 +282,19 @@ export class World {
     this.#startRoot(root)
   }
 
-  /** Restarts the matching top-level actors (those started with `start`) that are not running. */
+  /** Restarts the matching top-level actors (those started with `start`) that are neither running nor held. */
   restart(matches: (root: { readonly address: string; readonly thread: string }) => boolean): void {
     for (const root of this.#roots.values()) {
-      if (matches(root) && !this.#threadsByAddress.has(root.address) && this.machine(machineOf(root.thread)).up)
-        this.#startRoot(root)
+      if (this.#threadsByAddress.has(root.address) || this.#heldRoots.has(root.address)) continue
+      if (matches(root) && this.machine(machineOf(root.thread)).up) this.#startRoot(root)
     }
+  }
+
+  /** Keeps these top-level actors from restarting, as a supervisor would, and restarts those that were held before. */
+  holdTopLevelActors(addresses: readonly string[]): void {
+    const before = this.#heldRoots
+    this.#heldRoots = new Set(addresses)
+    this.restart(({ address }) => before.has(address))
   }
 
   #startRoot({ address, actor, args, thread: name }: RootActor): void {
@@ -344,7 +342,21 @@ export class World {
     this.trace.listen(listener)
   }
 
-  // Crashes and restarts -------------------------------------------------------------------------------
+  // Pauses, crashes and restarts -----------------------------------------------------------------------
+
+  setActorPaused(address: string, isPaused: boolean): void {
+    const thread = this.threadOf(address)
+    const hasChanged = thread?.dispatcher?.setPaused(address, isPaused) === true
+    if (hasChanged && !isPaused) thread?.enqueueJob(() => {})
+    this.observerFeed?.reportFaultState()
+  }
+
+  setThreadPaused(name: string, isPaused: boolean): void {
+    const thread = this.machine(machineOf(name)).threads.get(name)
+    if (isPaused) thread?.pause()
+    else thread?.resume()
+    this.observerFeed?.reportFaultState()
+  }
 
   killActor(address: string, reason = 'killed'): void {
     const thread = this.#threadsByAddress.get(address)

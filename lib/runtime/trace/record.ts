@@ -157,8 +157,8 @@ export interface ActionRecord {
   readonly what: 'deed'
   readonly atUs: number
   /**
-   * The name of the action, such as `kill`, `cut` or `apply`. In a simulation it is the fault, such as `crashActor`, or
-   * `cutWay` for one of many cut links.
+   * The name of the action, such as `kill`, `cut` or `apply`. Traces of earlier releases also have names such as
+   * `crashActor`, and `cutWay` for one of many cut links.
    */
   readonly deed: string
   /** A sentence such as `You cut the power of control-0`. */

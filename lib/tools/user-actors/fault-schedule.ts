@@ -1,18 +1,17 @@
 // Derives a timed schedule of faults for a user's system from a seed. The schedule is the same on worker threads and in
-// the simulator. Each seed uses only some kinds of fault (swarm testing: Groce et al., 2012).
-//
-// Guarantee: shortening a run or removing faults leaves the remaining faults unchanged, so shrinking only removes
-// things.
+// the simulator.
 
 import {
+  chooseFault,
   type Fault,
+  type FaultCandidates,
   type FaultName,
   faultKindOf,
   findFaultKind,
-  powerLossName,
-  readFaultNames
+  planFaults,
+  readFaultNames,
+  variantsOf
 } from '../../faults/index.js'
-import { integerBelow, pick, type Random, seededRandom } from '../../runtime/std/index.js'
 import type { System } from './entry-point/index.js'
 import type { LoadedSystem, SystemMachine } from './system-definition-validation.js'
 
@@ -31,45 +30,33 @@ export interface ScheduleOptions {
   readonly strikes?: readonly number[] | undefined
 }
 
-const shares = [0.1, 0.3, 0.6].map(share => ({ share }))
-
-/**
- * The faults that work without Kubernetes. Each maps to the options to choose from at random if the fault catalogue
- * specifies none.
- */
-const supportedFaults: Readonly<
-  Record<Exclude<NonNullable<System['faults']>[number], 'partition'>, readonly object[]>
-> = {
-  kill: [{}, { power: true }],
-  pause: [{}],
-  cut: [{}],
-  slow: [],
-  lose: shares,
-  duplicate: shares,
-  reorder: shares,
-  drift: [],
-  jump: [],
-  'slow-disk': [],
-  'fill-disk': [{}],
-  'fail-disk': []
-}
-
-export const faultNames = Object.keys(supportedFaults) as readonly FaultName[]
+/** The faults that work without Kubernetes. */
+export const faultNames: readonly FaultName[] = [
+  'kill',
+  'pause',
+  'cut',
+  'slow',
+  'lose',
+  'duplicate',
+  'reorder',
+  'drift',
+  'jump',
+  'slow-disk',
+  'fill-disk',
+  'fail-disk'
+] satisfies System['faults']
 
 /** Actors have no connections, so a partition and a cut are the same for them. */
 export const canonicalFaultName = <Name>(name: Name): Name | 'cut' => (name === 'partition' ? 'cut' : name)
 
 /** All actors have started by this time. No fault is injected or healed earlier. */
 export const forMsMin = 100
-const meanGapsMs = [250, 600, 1_500] // Each seed picks one of these as the mean time between faults.
-const faultDurationMsMin = 50
-const faultDurationMsMax = 3_000
-const oneWayShare = 0.25
+const planSettings = { variantsMin: 1, everyMs: 600, rateSpread: 2.5, durationMs: { min: 50, mean: 750, max: 3_000 } }
 const seedMask = 0x5bd1e995 // Gives the schedule its own random sequence, because the simulator uses the unmasked seed.
 
 /** Returns the reason why a fault action cannot be applied to a user's system, or undefined if it can. */
 export function unsupportedFaultMessage(action: string): string | undefined {
-  if (Object.hasOwn(supportedFaults, canonicalFaultName(action)) || action === 'heal' || action === 'resume')
+  if (faultNames.some(name => name === canonicalFaultName(action)) || action === 'heal' || action === 'resume')
     return undefined
   const reason =
     findFaultKind(action) === undefined ? `there is no fault ${JSON.stringify(action)}` : unsupportedReason(action)
@@ -89,9 +76,7 @@ export function parseFaultsFlag(text: string): readonly string[] | undefined {
   if (text === 'all') return undefined
   return text === 'none'
     ? []
-    : readFaultNames(text, { supported: [...faultNames, powerLossName, 'partition'], unsupportedReason }).map(
-        canonicalFaultName
-      )
+    : readFaultNames(text, { faults: faultNames, variants: ['partition'], unsupportedReason }).map(canonicalFaultName)
 }
 
 /**
@@ -100,46 +85,28 @@ export function parseFaultsFlag(text: string): readonly string[] | undefined {
  */
 export function generateFaultSchedule(system: LoadedSystem, seed: number, options: ScheduleOptions = {}): Strike[] {
   const { forMs = system.forMs, faults = system.faults, strikes: selectedNumbers } = options
-  const random = seededRandom(seed ^ seedMask)
-  const isPowerOnly = faults.includes(powerLossName) && !faults.includes('kill')
-  const isRequested = (action: FaultName): boolean => faults.includes(action) || (action === 'kill' && isPowerOnly)
-  const possible = faultNames.filter(
-    action => isRequested(action) && (system.machines.length > 1 || faultKindOf({ action }).targetType !== 'link')
+  const variants = variantsOf(faults).filter(
+    variant => system.machines.length > 1 || faultKindOf(variant).targetType !== 'link'
   )
-  const subset = possible.filter(() => random() < 0.5)
-  const kinds = subset.length > 0 ? subset : possible
-  const gapMs = pick(random, meanGapsMs)
-  const strikes: Strike[] = []
-  for (let number = 1, atMs = forMsMin; kinds.length > 0; number++) {
-    atMs += 1 + integerBelow(random, 2 * gapMs)
-    if (atMs >= forMs) break
-    const fault = generateFault(random, pick(random, kinds), system.machines, isPowerOnly)
-    if (selectedNumbers?.includes(number) !== false) strikes.push({ number, atUs: atMs * 1000, deed: fault })
-  }
+  const plan = planFaults(seed ^ seedMask, { ...planSettings, variants, forMs: forMs - forMsMin })
+  const candidates = candidatesOf(system.machines)
+  const strikes = plan.faults.flatMap((planned, index): Strike[] => {
+    const number = index + 1
+    const deed = chooseFault(planned, candidates)
+    if (deed === undefined || selectedNumbers?.includes(number) === false) return []
+    return [{ number, atUs: (forMsMin + planned.atMs) * 1000, deed }]
+  })
   return [...strikes, { number: 0, atUs: Math.round(forMs * 1000), deed: { action: 'heal', targets: [], all: true } }]
 }
 
-function generateFault(
-  random: Random,
-  action: FaultName,
-  machines: readonly SystemMachine[],
-  isPowerOnly: boolean
-): Fault {
-  const { targetType, random: draws } = faultKindOf({ action })
-  const choices =
-    action === 'kill' && isPowerOnly
-      ? [{ power: true }]
-      : (draws?.options ?? supportedFaults[action as keyof typeof supportedFaults])
-  const options: { readonly power?: boolean } = pick(random, choices)
-  const forMs = 10 * Math.round((faultDurationMsMin * (faultDurationMsMax / faultDurationMsMin) ** random()) / 10)
-  const machine = pick(random, machines)
-  const fault = { action, targets: [machine.name], ...options, forMs }
-  if (targetType === 'link') {
-    const others = machines.filter(other => other !== machine)
-    const targets = random() < 0.5 ? [machine.name] : [machine.name, pick(random, others).name]
-    return { ...fault, targets, ...(random() < oneWayShare && { oneWay: true }) }
-  }
-  const targetsActor =
-    !targetType.endsWith('machine') && options.power !== true && machine.children.length > 1 && random() < 0.5
-  return targetsActor ? { ...fault, targets: [pick(random, machine.children).address] } : fault
-}
+/** Each machine is one thread. If it has only one actor, the machine's shorter name stands for that too. */
+const candidatesOf = (machines: readonly SystemMachine[]): FaultCandidates => ({
+  machines: machines.map(({ name }) => name),
+  actors: machines.flatMap(({ name, children }) =>
+    children.map(({ address }) => ({
+      address: children.length === 1 ? name : address,
+      role: `actor of ${name}`,
+      thread: name
+    }))
+  )
+})

@@ -464,6 +464,8 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...state,
       ...api,
       'lib/kubernetes/client',
+      'lib/faults',
+      'lib/faults/sim',
       'lib/tools/checkers'
     ]
   },

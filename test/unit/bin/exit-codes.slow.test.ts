@@ -65,7 +65,7 @@ t.test('random faults do not pass without a fault', { timeout }, async t => {
   const missedStep = kabuki('sim', file, '--strikes', 'none', '--steps', 'kill:a/store@saved.9999:1ms')
   t.match(missedStep, { status: 2, stdout: /its\s+event\s+never\s+happened/ })
   t.match(kabuki('run', file, '--seed', '1', '--for', '100ms'), { status: 2 })
-  t.match(kabuki('sim', '--workload', 'kv', '--for', '100ms', '--faults', 'kill'), noFault)
+  t.match(kabuki('sim', '--workload', 'kv', '--for', '1ms', '--faults', 'kill'), noFault)
   t.match(kabuki('chaos', 'run', '--seed', '1', '--for', '1ms'), noFault)
 })
 

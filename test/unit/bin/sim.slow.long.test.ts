@@ -18,7 +18,7 @@ const sim = (...args: string[]): { status: number | null; stdout: string; stderr
 t.test('an unknown fault or workload is rejected with a list of valid names', async t => {
   const fault = sim('--workload', 'kv', '--faults', 'isolate,earthquake')
   t.equal(fault.status, 2)
-  t.match(fault.stderr, /there is no fault "earthquake"\. Use a list of kill, 'kill --power', pause, cut, .*, strand/)
+  t.match(fault.stderr, /there is no fault "earthquake"\. Use a list of kill, pause, partition, cut, .*, strand/)
   const workload = sim('--workload', 'sql')
   t.not(workload.status, 0)
   t.match(workload.stderr, /one of kv, txn, watch, membership, lease, auth, kubernetes, all/)
@@ -44,11 +44,11 @@ t.test('the same command line produces the same simulation', async t => {
   const resultOf = ({ stdout }: { stdout: string }): { clients: number; troubles: string[]; traceHash: string } =>
     JSON.parse(stdout).workloads[0].results[0]
   t.equal(resultOf(first).traceHash, resultOf(second).traceHash)
-  t.strictSame(resultOf(first).troubles, ['powerLoss', 'isolate'])
+  t.strictSame(resultOf(first).troubles, ['cut', 'kill'])
   t.equal(resultOf(first).clients, 3)
 })
 
-t.test('--faults expands `kill --power` to a power loss, and `cut` to three kinds of network partition', async t => {
+t.test('--faults takes a fault with a flag, and the report uses the names of the catalogue', async t => {
   const { status, stdout, stderr } = sim(
     '--workload',
     'kv',
@@ -60,14 +60,14 @@ t.test('--faults expands `kill --power` to a power loss, and `cut` to three kind
     'json'
   )
   t.equal(status, 0, stderr)
-  t.strictSame(JSON.parse(stdout).workloads[0].results[0].troubles, ['powerLoss', 'isolate', 'partition', 'oneWay'])
+  t.strictSame(JSON.parse(stdout).workloads[0].results[0].troubles, ['kill', 'cut'])
 })
 
 t.test('several seeds run in parallel and are summarized', async t => {
   const { status, stdout } = sim('--workload', 'watch', '--seeds', '4', '--twice', '2', '--for', '1s', '--jobs', '2')
   t.equal(status, 0)
   t.match(stdout, /^4 seeds, .* of virtual time in .*x real time per core\)\n\nwatch: 4 seeds, \d+ operations/)
-  t.match(stdout, /\nexercised +election \(\d+\)/)
+  t.match(stdout, /\nexercised .*watch resumed \(\d+\)/s)
   t.match(stdout, /\nNo guarantee was violated in 4 seeds/)
 })
 
@@ -85,7 +85,7 @@ t.test("a failure in a user's file is shrunk, and the printed command reproduces
   t.equal(status, 1)
   t.match(
     stdout,
-    /s {2}fault: kill a .*\nviolated at [\d.]+s: reads and writes are linearizable\n.* read x = null: no order/s
+    /s {2}fault: kill a\b.*\nviolated at [\d.]+s: reads and writes are linearizable\n.* read x = null: no order/s
   )
   t.ok(stdout.includes(`\nsee it happen: ${playground}\n`))
 })
@@ -130,7 +130,7 @@ t.test(
     )
     t.match(sim('--workload', 'kv', '--faults', 'help', '--junit', report), {
       status: 2,
-      stderr: /kill, 'kill --power', pause/
+      stderr: /kill, pause, partition/
     })
     t.match(readFileSync(report, 'utf8'), /tests="1" failures="0" errors="1".*<error message="[^"]*help/s)
     const file = writeSystemFile('export default 1')
@@ -159,13 +159,6 @@ t.test('--junit distinguishes violations, undecided seeds, crashed seeds, low co
   t.match(xml, '<error message="crashed: boom">repeat it: kabuki sim --workload kv --seed 3')
   t.match(xml, 'name="coverage of election"><error')
   t.match(xml, '<skipped message="1 did not run"/>')
-})
-
-t.test('a printed command quotes a fault name that contains a space', async t => {
-  t.match(
-    replayCommandOf({ workload: 'kv', seed: 1, options: { faults: ['kill --power', 'cut'] } }),
-    /--faults 'kill --power,cut'$/
-  )
 })
 
 t.test('the first failure is printed while the search goes on', async t => {

@@ -1,50 +1,60 @@
-// Tests that every command that injects random faults accepts both the catalogue's names and all released names.
+// Tests that the commands that inject random faults accept the documented names, and give each the same meaning.
 
 import t from 'tap'
-import { catalogue, catalogueNamesOf, readFaultNames } from '../../../lib/faults/index.js'
+import { catalogue, readFaultNames, variantsOf } from '../../../lib/faults/index.js'
 import { liveFaultKinds } from '../../../lib/tools/chaos/runner/index.js'
-import { workloads } from '../../../lib/tools/sim-command/workloads/index.js'
+import { readWorkloadFaults, workloads } from '../../../lib/tools/sim-command/workloads/index.js'
 import { parseFaultsFlag } from '../../../lib/tools/user-actors/index.js'
 
-const read = (text: string, supported: readonly string[]): string[] =>
-  readFaultNames(text, { supported, unsupportedReason: name => `not ${name}` })
-const faultListsByCommand = [liveFaultKinds, ...Object.values(workloads).map(({ faults }) => faults)]
+const readLive = (text: string) =>
+  readFaultNames(text, { faults: liveFaultKinds, hasPods: true, unsupportedReason: name => `not ${name}` })
+const readStore = (text: string) => readWorkloadFaults(workloads.kv, text)
+const readCluster = (text: string) => readWorkloadFaults(workloads.kubernetes, text)
+const readers = [readLive, readStore, readCluster, parseFaultsFlag]
 
-t.test('released fault names keep their meaning, so existing seeds generate the same faults', async t => {
-  for (const supported of faultListsByCommand) t.strictSame(read(supported.join(','), supported), supported)
+t.test('every command accepts the common faults and their narrower names', async t => {
+  const names = [
+    'kill,kill --power,pause,partition,cut,slow,lose,drift,jump,slow-disk,fill-disk,fail-disk',
+    'power-off,powerLoss,kill-machine,crashMachine,hold,crashActor,kill-thread,crashThread',
+    'pauseActor,pause-thread,pauseThread,pause-machine,pauseMachine',
+    'cut --one-way,cut-one-way,oneWay,isolate,slowDisk,fullDisk,failDisk'
+  ].flatMap(line => line.split(','))
+  for (const read of readers) for (const name of names) t.ok(variantsOf(read(name)).length > 0, name)
 })
 
-t.test('each fault that a command can generate has a catalogue name, with four known exceptions', async t => {
-  const known = [...catalogue.map(({ name }) => name), 'kill --power']
-  const others = new Set(faultListsByCommand.flatMap(catalogueNamesOf).filter(name => !known.includes(name)))
-  t.strictSame(
-    [...others],
-    ['clock-jump', 'clock-drift', 'loseFiles', 'strand'],
-    'only these four faults are missing from the catalogue'
-  )
-  for (const supported of faultListsByCommand.slice(1))
-    t.strictSame(new Set(read(catalogueNamesOf(supported).join(','), supported)), new Set(supported))
+t.test('some names are only accepted by the commands that can inject them', async t => {
+  const rows = [
+    ['kill-pod', readLive],
+    ['clock-jump', readLive],
+    ['loseFiles', readStore],
+    ['killStoreLeader', readCluster],
+    ['killWorker', readCluster]
+  ] as const
+  for (const [name, accepting] of rows)
+    for (const read of readers)
+      if (read === accepting) t.strictSame(read(name), [name])
+      else t.throws(() => read(name), /Use a list of kill, /, name)
 })
 
-t.test('each command accepts `kill --power`, `power-off` and `powerLoss` as names for power loss', async t => {
-  for (const name of ['kill --power', 'power-off', 'powerLoss']) {
-    t.strictSame(read(name, liveFaultKinds), ['power-off'])
-    t.strictSame(read(name, workloads.kv.faults), ['powerLoss'])
-    t.strictSame(read(name, workloads.kubernetes.faults), ['powerOffStoreLeader'])
-    t.strictSame(parseFaultsFlag(name), ['kill --power'])
-  }
+t.test('only three faults are missing from the catalogue', async t => {
+  const names = new Set([...liveFaultKinds, ...Object.values(workloads).flatMap(({ faults }) => faults)])
+  for (const { name } of catalogue) names.delete(name)
+  t.strictSame([...names], ['clock-jump', 'clock-drift', 'strand'])
+})
+
+t.test('`kill --power`, `power-off` and `powerLoss` all cut the power of a machine', async t => {
+  for (const read of readers)
+    t.strictSame(variantsOf(read('kill --power,power-off,powerLoss')), [
+      { action: 'kill', on: 'machine', options: { power: true } }
+    ])
 })
 
 t.test('a command rejects a fault that it cannot generate, and lists those that it can', async t => {
-  t.throws(() => read('cut,exhaust', workloads.kv.faults), /^not exhaust\. Use a list of kill, /)
-  t.throws(() => read('heal', liveFaultKinds), /^heal is not a fault: it ends faults/)
-  t.throws(() => read('constructor', liveFaultKinds), /^there is no fault "constructor"/)
+  t.throws(() => readStore('cut,exhaust'), /^the kv workload does not support exhaust\. Use a list of kill, /)
+  t.throws(() => readLive('heal'), /^heal is not a fault: it ends faults/)
+  t.throws(() => readLive('constructor'), /^there is no fault "constructor"/)
 })
 
-t.test('every command can generate partitions, and in the simulator `cut` includes them', async t => {
-  t.strictSame(
-    [read('partition', liveFaultKinds), read('cut', liveFaultKinds), parseFaultsFlag('partition')],
-    [['partition'], ['cut'], ['cut']]
-  )
-  t.strictSame(read('cut', workloads.kv.faults), ['isolate', 'partition', 'oneWay'])
+t.test('a name of the catalogue stands for variants of that fault only', async t => {
+  for (const { name } of catalogue) t.strictSame([...new Set(variantsOf([name]).map(({ action }) => action))], [name])
 })

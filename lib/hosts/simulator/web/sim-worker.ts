@@ -8,6 +8,7 @@ import type { FromWorld, SimLink, ToSim, WorkerScope } from '../../../tools/dash
 import {
   isFailing,
   isWorkload,
+  readWorkloadFaults,
   runSeedRequest,
   type SeedResponse,
   type WorkloadActors,
@@ -23,9 +24,8 @@ const progressIntervalUs = 5_000_000
 async function run({ workload, seed, options }: SimLink['sim']): Promise<void> {
   if (!isWorkload(workload))
     throw new Error(`Unknown workload ${workload}. Choose one of: ${Object.keys(workloads).join(', ')}.`)
-  const { faults, forMs, forMsMin } = workloads[workload]
-  const unknown = options.faults?.filter(name => !faults.includes(name)) ?? []
-  if (unknown.length > 0) throw new Error(`Unknown fault for workload ${workload}: ${unknown.join(', ')}.`)
+  const { forMs, forMsMin } = workloads[workload]
+  for (const name of options.faults ?? []) readWorkloadFaults(workloads[workload], name)
   if (options.forMs !== undefined && options.forMs < forMsMin)
     throw new Error(`A run of ${workload} takes at least ${forMsMin} ms.`)
   const sender = new TraceSender(options.forMs ?? forMs)

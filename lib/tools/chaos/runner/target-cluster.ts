@@ -1,10 +1,10 @@
 // The cluster that a chaos run targets, accessed through its control socket.
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { FaultCandidates } from '../../../faults/index.js'
 import type { ClusterStatus } from '../../../kubernetes/health/index.js'
 import { machineOf } from '../../../runtime/actor/index.js'
 import type { FactsFollower } from '../experiment/index.js'
-import type { LiveTargets } from './fault-plan.js'
 
 const transientActors = ['controller', 'container']
 
@@ -26,13 +26,13 @@ export const fetchClusterStatus = (target: TargetCluster): Promise<ClusterStatus
  * Returns the fault targets that do not change over time. The `root` machine is excluded, because the other actors
  * depend on its supervisors and its network actor.
  */
-export function faultTargetsOf({ actors, machines }: ClusterStatus): LiveTargets {
+export function faultTargetsOf({ actors, machines }: ClusterStatus): FaultCandidates {
   const components = actors
     .filter(
       ({ address, actor, removed }) =>
         machineOf(address) !== 'root' && !transientActors.includes(actor) && removed !== true
     )
-    .map(({ address, actor, thread }) => ({ address, actor, thread }))
+    .map(({ address, actor, thread }) => ({ address, role: actor, thread }))
   const used = new Set(components.map(({ address }) => machineOf(address)))
   return { actors: components, machines: machines.map(({ name }) => name).filter(name => used.has(name)) }
 }

@@ -17,4 +17,5 @@ export { runSeedRequest, type SeedRequest, type SeedResponse, type WorkloadActor
 export { type ShrinkLimits, type ShrinkTrial, type ShrunkCase, shrink } from './shrink-failing-case.js'
 export { replayCommandOf, replayFlagsOf, type SimCase } from './sim-case.js'
 export type { StoreMix, StoreRunConfig } from './store/run-config.js'
+export { readWorkloadFaults } from './workload.js'
 export { isWorkload, type WorkloadName, workloads } from './workloads.js'

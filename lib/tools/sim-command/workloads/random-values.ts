@@ -6,9 +6,3 @@ export const randomBetween = (random: Random, low: number, high: number): number
   low + integerBelow(random, high - low + 1)
 export const withProbability = (random: Random, probability: number, value: number): number =>
   random() < probability ? value : 0
-
-/** Returns the available values that were requested, or all of them if `requested` is undefined. */
-export const filterRequested = <V extends string>(
-  available: readonly V[],
-  requested: readonly string[] | undefined
-): readonly V[] => (requested === undefined ? available : available.filter(kind => requested.includes(kind)))

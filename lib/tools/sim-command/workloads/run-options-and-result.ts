@@ -1,7 +1,8 @@
 // The options and the result of a run, as plain data that can cross threads.
 
+import type { Strike } from '../../../faults/sim/index.js'
 import type { AnyActor } from '../../../runtime/actor/index.js'
-import type { Injection, LogRecord, MessagePassingOptions, WorldObserver } from '../../../runtime/sim/index.js'
+import type { LogRecord, MessagePassingOptions, WorldObserver } from '../../../runtime/sim/index.js'
 import type { ApiHistory, AuthHistory, LeaseHistory, StoreHistory } from '../../checkers/index.js'
 
 /**
@@ -50,7 +51,7 @@ export interface RunResult {
   readonly troubles: readonly string[]
   readonly inflicted: Readonly<Record<string, number>>
   /** The injected faults. The list is left empty if the run passed. */
-  readonly strikes: readonly Injection[]
+  readonly strikes: readonly Strike[]
   readonly clients: number
   readonly watchers: number
   readonly operations: number
@@ -98,7 +99,7 @@ export type RunVerdict = Pick<RunResult, 'seed' | 'violations' | 'unknown' | 'vi
 export const isFailing = ({ violations, unknown }: RunVerdict): boolean =>
   violations.length > 0 || unknown !== undefined
 
-export function countFaultsByKind(strikes: readonly Injection[]): Record<string, number> {
+export function countFaultsByKind(strikes: readonly Strike[]): Record<string, number> {
   const counts: Record<string, number> = {}
   for (const { kind } of strikes) counts[kind] = (counts[kind] ?? 0) + 1
   return counts

@@ -22,7 +22,7 @@ export function replayFlagsOf({ seed, options }: SimCase<string>): string {
   return [
     `--seed ${seed}`,
     ...(forMs === undefined ? [] : [`--for ${forMs % 1000 === 0 ? `${forMs / 1000}s` : `${forMs}ms`}`]),
-    ...(faults === undefined ? [] : [`--faults ${list(faults).replace(/.* .*/, "'$&'")}`]),
+    ...(faults === undefined ? [] : [`--faults ${list(faults)}`]),
     ...(strikes === undefined ? [] : [`--strikes ${list(strikes)}`]),
     ...(steps === undefined ? [] : [`--steps ${steps}`]),
     ...(clients === undefined ? [] : [`--clients ${clients}`]),

@@ -1,7 +1,7 @@
 // Defines the limits of a guided search: which actions the system's list of faults allows, at which kinds of event, and
 // for how long.
 
-import { powerLossName } from '../../../faults/index.js'
+import { variantsOf } from '../../../faults/index.js'
 import type { ActionName, EventKind } from '../fault-steps/index.js'
 import type { LoadedSystem, SimulateOptions } from '../index.js'
 
@@ -13,16 +13,16 @@ export interface SearchBounds {
   readonly hasEventually: boolean
 }
 
-/** An action is allowed if the system enables all faults in at least one of the action's lists. */
-const requiredFaults: Readonly<Record<ActionName, readonly (readonly string[])[]>> = {
-  kill: [['kill']],
-  power: [['kill'], [powerLossName]],
-  pause: [['pause']],
-  cut: [['cut']],
-  drop: [['lose']],
-  hold: [['reorder']],
-  duplicate: [['duplicate']],
-  repeat: [['duplicate', 'reorder']]
+/** An action is allowed if the system enables all of its faults. */
+const requiredFaults: Readonly<Record<ActionName, readonly string[]>> = {
+  kill: ['kill'],
+  power: ['power'],
+  pause: ['pause'],
+  cut: ['cut'],
+  drop: ['lose'],
+  hold: ['reorder'],
+  duplicate: ['duplicate'],
+  repeat: ['duplicate', 'reorder']
 }
 
 export function computeSearchBounds(
@@ -30,8 +30,8 @@ export function computeSearchBounds(
   seed: number,
   { faults = system.faults, forMs = system.forMs }: Pick<SimulateOptions, 'faults' | 'forMs'>
 ): SearchBounds {
-  const isAllowed = (action: ActionName): boolean =>
-    requiredFaults[action].some(required => required.every(fault => faults.includes(fault)))
+  const enabled = variantsOf(faults).map(({ action, options }): string => (options?.power === true ? 'power' : action))
+  const isAllowed = (action: ActionName): boolean => requiredFaults[action].every(fault => enabled.includes(fault))
   const actions = (Object.keys(requiredFaults) as ActionName[]).filter(isAllowed)
   return { seed, actions, forMs, settleMs: system.settleMs, hasEventually: system.hasEventually }
 }

@@ -3,7 +3,7 @@ import type { DiskProtocol } from '../../../../lib/io/disk/index.js'
 import { storePorts } from '../../../../lib/io/simulated/index.js'
 import type { DiskCondition, Outcome, Ref } from '../../../../lib/runtime/actor/index.js'
 import { diskDefaults, MachineDisk } from '../../../../lib/runtime/sim/disk.js'
-import { injectChange, World } from '../../../../lib/runtime/sim/index.js'
+import { World } from '../../../../lib/runtime/sim/index.js'
 import { seededRandom } from '../../../../lib/runtime/std/index.js'
 import { type DiskHarness, diskConformance } from './conformance.js'
 import { type DiskOwnerProtocol, diskOwner } from './request-forwarding-actor.js'
@@ -32,17 +32,15 @@ class SimDisk implements DiskHarness {
 
   async crash(power: boolean): Promise<void> {
     const world = this.#world
-    if (world.isRunning(address))
-      injectChange(
-        world,
-        power ? { fault: 'crashMachine', machine: 'm', power } : { fault: 'crashActor', actor: address }
-      )
-    injectChange(world, power ? { fault: 'restartMachine', machine: 'm' } : { fault: 'restartActor', actor: address })
+    if (power) world.killMachine('m', true)
+    else world.killActor(address)
+    world.restartMachine('m')
+    world.restart(root => root.address === address)
     this.#waitUntilRunning()
   }
 
   async fill(full: boolean): Promise<void> {
-    injectChange(this.#world, { fault: 'fullDisk', machine: 'm', full })
+    this.#world.machine('m').disk.full = full
   }
 
   async setCondition(condition: DiskCondition): Promise<void> {
@@ -68,7 +66,7 @@ t.test('corrupting a simulated file does not modify the buffer that the writer p
   const disk = new MachineDisk(diskDefaults, seededRandom(1))
   const sent = new Uint8Array(64)
   disk.volume('m/a').write('file', sent)()
-  t.ok(disk.corrupt('m/a'))
+  t.ok(disk.volume('m/a').corrupt())
   t.ok(sent.every(byte => byte === 0))
   t.notOk(
     disk

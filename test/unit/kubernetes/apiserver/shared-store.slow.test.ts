@@ -8,7 +8,7 @@ import type { ServerProtocol } from '../../../../lib/kubernetes/apiserver/index.
 import type { ApiRequest } from '../../../../lib/kubernetes/client/index.js'
 import { formatMicroTime } from '../../../../lib/kubernetes/object/index.js'
 import { ask, type Flow, open, type Ref } from '../../../../lib/runtime/actor/index.js'
-import { injectChange, World } from '../../../../lib/runtime/sim/index.js'
+import { setLinkConditions, World } from '../../../../lib/runtime/sim/index.js'
 import { MemoryStore, memberActor } from './fixture-store.js'
 
 const resources = new Map([
@@ -19,6 +19,7 @@ const skewsMs = [0, 2 * hourMs, -2 * hourMs]
 const server = (index: number) => `m${index}/apiserver` as Ref<ServerProtocol>
 
 class Servers {
+  readonly #links = {}
   readonly world = new World({ seed: 1, ports: clusterPorts(resources) })
 
   constructor(ports = [6443, 6443, 6443]) {
@@ -32,7 +33,7 @@ class Servers {
         signingKeyPem: 'key'
       }
       world.start(server(index), apiserver, { ...args, listen: { address: `127.0.0.${index + 1}`, port } })
-      injectChange(world, { fault: 'skew', machine: `m${index}`, byMs: skewsMs[index] as number })
+      if (skewsMs[index]) world.setClocks({ ...world.clockSettings, [`m${index}`]: { skewMs: skewsMs[index] } })
       this.advance(500)
     }
   }
@@ -70,12 +71,9 @@ class Servers {
   }
 
   link(fault: 'cut' | 'heal', ...indexes: number[]): void {
-    for (const index of indexes)
-      for (const [from, to] of [
-        [`m${index}`, 'etcd'],
-        ['etcd', `m${index}`]
-      ] as const)
-        injectChange(this.world, { fault, from, to })
+    for (const link of indexes.flatMap(index => [`m${index}>etcd`, `etcd>m${index}`]))
+      this.#links[link] = { cut: fault === 'cut' }
+    setLinkConditions(this.world, this.#links)
   }
 }
 
@@ -95,10 +93,10 @@ t.test('the endpoints of the `kubernetes` Service are exactly the live API serve
   servers.advance(30_000)
   t.equal(version(), before, 'neither clock skew nor a store outage removes a server')
 
-  injectChange(world, { fault: 'crashMachine', machine: 'm1', power: true })
+  world.killMachine('m1', true)
   servers.advance(22_000)
   t.equal(servers.endpoints(), '1,3 at 6443')
-  injectChange(world, { fault: 'restartMachine', machine: 'm1' })
+  world.restartMachine('m1')
   servers.advance(1_000)
   t.equal(servers.endpoints(), '1,2,3 at 6443')
 
@@ -114,7 +112,7 @@ t.test('the endpoints of the `kubernetes` Service are exactly the live API serve
 t.test('the `kubernetes` Service lists only API servers that use the same port as the oldest server', async t => {
   const servers = new Servers([7001, 7002, 7001])
   t.equal(servers.endpoints(), '1,3 at 7001')
-  injectChange(servers.world, { fault: 'crashMachine', machine: 'm0', power: true })
+  servers.world.killMachine('m0', true)
   servers.advance(22_000)
   t.equal(servers.endpoints(1), '2 at 7002')
 })

@@ -3,7 +3,7 @@ import { ApiClient, type ApiRef, LeaderElector, resources } from '../../../../li
 import type { Lease } from '../../../../lib/kubernetes/kinds/index.js'
 import { candidateOf } from '../../../../lib/kubernetes/names/index.js'
 import type { Actor } from '../../../../lib/runtime/actor/index.js'
-import { injectChange, World } from '../../../../lib/runtime/sim/index.js'
+import { World } from '../../../../lib/runtime/sim/index.js'
 import { integerBelow } from '../../../../lib/runtime/std/index.js'
 import { FakeStore, fakeApiserver } from './fake-api.js'
 
@@ -164,8 +164,8 @@ t.test('a leader keeps its Lease while each response takes less than half of the
   history.requests = []
   const [first] = apiservers as unknown as string[]
   for (let ms = 1000; ms < 60_000; ms += 4_500) {
-    world.at(ms, () => injectChange(world, { fault: 'pauseThread', thread: first as string }))
-    world.at(ms + 4_499.9, () => injectChange(world, { fault: 'resumeThread', thread: first as string }))
+    world.at(ms, () => world.setThreadPaused(first as string, true))
+    world.at(ms + 4_499.9, () => world.setThreadPaused(first as string, false))
   }
   t.notOk(world.runUntil(() => leaders().length === 0, 60_000))
   t.strictSame(
@@ -180,9 +180,9 @@ t.test('a leader that was paused past its Lease works beside its successor until
   world.runUntil(() => leaders().length === 1, 500)
   world.run(5000)
   const [thread] = leaders()
-  injectChange(world, { fault: 'pauseThread', thread })
+  world.setThreadPaused(thread, true)
   world.run(world.nowMs + 30_000)
-  injectChange(world, { fault: 'resumeThread', thread })
+  world.setThreadPaused(thread, false)
   world.run(world.nowMs + 9_500)
   t.equal(leaders().length, 2)
   world.run(world.nowMs + 1_000)
@@ -194,9 +194,9 @@ t.test('a leader without a rival keeps its Lease through a long pause', async t 
   const { world, living, addresses, leaders } = startElection(1, 1)
   const [thread] = addresses
   world.run(5000)
-  injectChange(world, { fault: 'pauseThread', thread })
+  world.setThreadPaused(thread, true)
   world.run(world.nowMs + 60_000)
-  injectChange(world, { fault: 'resumeThread', thread })
+  world.setThreadPaused(thread, false)
   world.run(world.nowMs + 20_000)
   t.strictSame([living.get(thread).terms, leaders()], [1, [thread]])
 })
@@ -208,7 +208,7 @@ t.test('two running candidates lead at once only briefly, and only after a late 
     const pausesServers = seed % 2 === 0
     // The clocks drift by up to 5%. A Lease cannot guarantee a single leader if one clock runs 50% faster than another.
     for (const address of addresses)
-      injectChange(world, { fault: 'drift', machine: address.split('/')[0] as string, rate: 0.95 + random() / 10 })
+      world.machine(address.split('/')[0] as string).real.setRate(0.95 + random() / 10, world.timeline.nowUs)
     for (let ms = 1000; ms < 300_000; ms += 2000 + integerBelow(random, 8000)) {
       const victim = (random() < 0.3 ? apiservers : addresses)[integerBelow(random, 2)] as string
       const durationMs = integerBelow(random, 30_000)
@@ -216,11 +216,11 @@ t.test('two running candidates lead at once only briefly, and only after a late 
       const kind = mayPause ? integerBelow(random, 3) : 2 * integerBelow(random, 2)
       world.at(ms, () => {
         if (kind === 0) world.killThread(victim)
-        else if (kind === 1) injectChange(world, { fault: 'pauseThread', thread: victim })
+        else if (kind === 1) world.setThreadPaused(victim, true)
         else world.stop(victim, 'test')
       })
       world.at(ms + durationMs, () => {
-        if (kind === 1) injectChange(world, { fault: 'resumeThread', thread: victim })
+        if (kind === 1) world.setThreadPaused(victim, false)
         else world.restart(() => true)
       })
     }

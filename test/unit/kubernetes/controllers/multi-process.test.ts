@@ -4,7 +4,6 @@ import t from 'tap'
 import { controllerManager } from '../../../../actors/controller-manager.js'
 import { resources } from '../../../../lib/kubernetes/client/index.js'
 import type { Lease } from '../../../../lib/kubernetes/kinds/index.js'
-import { injectChange } from '../../../../lib/runtime/sim/index.js'
 import { ControllerTestCluster } from './fixture-cluster.js'
 
 const holderOf = (cluster: ControllerTestCluster): string | undefined =>
@@ -21,7 +20,7 @@ t.test(
       .all<Lease>(resources.leases)
       .find(({ metadata }) => metadata.name === 'kube-controller-manager') as Lease
     t.equal(old.spec?.holderIdentity, `${address}_first`)
-    injectChange(world, { fault: 'crashActor', actor: address })
+    world.killActor(address)
     world.start(address, controllerManager, { apiservers, startId: 'second' })
     world.run(world.nowMs + 9_000)
     t.equal(holderOf(cluster), `${address}_first`)
@@ -55,13 +54,13 @@ t.test(
     t.strictSame(fabricsNotifiedOf('one'), [true, true])
     t.notOk(world.isRunning('b/serviceaccount-controller'), 'the other controllers run only on the leader')
 
-    injectChange(world, { fault: 'pauseActor', actor: 'control-0/controller-manager' })
+    world.setActorPaused('control-0/controller-manager', true)
     cluster.until('the second manager is the leader', () => holderOf(cluster) === 'b/controller-manager')
-    injectChange(world, { fault: 'resumeActor', actor: 'control-0/controller-manager' })
+    world.setActorPaused('control-0/controller-manager', false)
     cluster.until('the deposed manager exits', () => !world.isRunning('control-0/controller-manager'))
     world.restart(() => true)
     t.strictSame(fabricsNotifiedOf('two'), [true, true])
-    injectChange(world, { fault: 'crashActor', actor: 'b/controller-manager' })
+    world.killActor('b/controller-manager')
     cluster.until('the first manager is the leader again', () => holderOf(cluster) === 'control-0/controller-manager')
   }
 )

@@ -1,7 +1,6 @@
 // Tests that containers restart from the kubelet's caches while the API server does not respond.
 
 import t from 'tap'
-import { injectChange } from '../../../../lib/runtime/sim/index.js'
 import { Cluster, containersAddress, kubeletAddress } from './single-node-cluster.js'
 
 const inDefault = '/api/v1/namespaces/default'
@@ -27,7 +26,7 @@ const killContainer = ({ world }: Cluster) =>
   world.client.call(kubeletAddress, 5_000, 'killPod', { namespace: 'default', name: 'a' })
 
 function restartsWithoutApi(cluster: Cluster, crash: (cluster: Cluster) => unknown = killContainer): boolean {
-  injectChange(cluster.world, { fault: 'pauseThread', thread: 'control-0/apiserver' })
+  cluster.world.setThreadPaused('control-0/apiserver', true)
   crash(cluster)
   cluster.advance(5_000)
   const listed = cluster.world.client.call(containersAddress, 1_000, 'list')

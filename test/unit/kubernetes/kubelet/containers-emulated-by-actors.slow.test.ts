@@ -3,7 +3,6 @@
 import t from 'tap'
 import type { Container } from '../../../../lib/kubernetes/kinds/index.js'
 import { type Flow, open } from '../../../../lib/runtime/actor/index.js'
-import { injectChange } from '../../../../lib/runtime/sim/index.js'
 import { simulatedPorts } from './fake-network-and-shell.js'
 import { Cluster, containersAddress, kubeletAddress } from './single-node-cluster.js'
 
@@ -360,10 +359,10 @@ t.test('a container whose start timed out does not run beside its replacement', 
   const cluster = new Cluster()
   cluster.create('first', specWith('registry.k8s.io/pause:3.10'))
   cluster.until('the runtime has started', () => cluster.ready('first'))
-  injectChange(cluster.world, { fault: 'pauseThread', thread: containersAddress })
+  cluster.world.setThreadPaused(containersAddress, true)
   cluster.create('web', specWith('nginx:1.27'))
   cluster.until('the start fails', () => cluster.events('web').some(event => event.startsWith('Failed:')), 180_000)
-  injectChange(cluster.world, { fault: 'resumeThread', thread: containersAddress })
+  cluster.world.setThreadPaused(containersAddress, false)
   cluster.advance(60_000)
   t.hasStrict(cluster.status('web'), { ready: true, restartCount: 0 })
 })

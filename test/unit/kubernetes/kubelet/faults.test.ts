@@ -5,7 +5,6 @@ import type { SupervisorProtocol } from '../../../../actors/supervisor.js'
 import type { PodFault } from '../../../../lib/kubernetes/kubelet/index.js'
 import { relistPeriodMs } from '../../../../lib/kubernetes/kubelet/pods/runtime-monitor.js'
 import type { Ref } from '../../../../lib/runtime/actor/index.js'
-import { injectChange } from '../../../../lib/runtime/sim/index.js'
 import { Cluster, kubeletAddress } from './single-node-cluster.js'
 
 const image = 'registry.k8s.io/pause:3.10'
@@ -60,7 +59,7 @@ for (const runtime of ['simulated', 'stand-in'] as const) {
       t.hasStrict(cluster.status('a')?.lastState, { terminated: { exitCode: 3, reason: 'Error' } })
       t.ok(cluster.events('a').some(event => event.startsWith('BackOff: Back-off restarting failed container main')))
       const restarts = cluster.status('a')?.restartCount ?? 0
-      injectChange(cluster.world, { fault: 'crashThread', thread: kubeletAddress })
+      cluster.world.killThread(kubeletAddress)
       cluster.create('later', { containers: [main] }, web)
       let wasReady = false
       cluster.until('both crash', () => {
@@ -157,7 +156,7 @@ t.test('`isPodPaused` returns false for a running pod immediately after a kubele
   const cluster = new Cluster({ args: { runtime: 'simulated' } })
   cluster.create('a', { containers: [main] })
   cluster.until('ready', () => cluster.ready('a'))
-  injectChange(cluster.world, { fault: 'crashThread', thread: kubeletAddress })
+  cluster.world.killThread(kubeletAddress)
   const ask = () => cluster.world.client.call(kubeletAddress, 1000, 'isPodPaused', { namespace: 'default', name: 'a' })
   let reply = ask()
   for (let tries = 0; !reply.ok && tries < 100_000; tries++) reply = ask()

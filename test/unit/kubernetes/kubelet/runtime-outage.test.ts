@@ -1,7 +1,6 @@
 // Tests what a kubelet reports while its container runtime is dead or hung.
 
 import t from 'tap'
-import { injectChange } from '../../../../lib/runtime/sim/index.js'
 import { Cluster, containersAddress } from './single-node-cluster.js'
 
 const spec = { containers: [{ name: 'main', image: 'registry.k8s.io/pause:3.10', imagePullPolicy: 'IfNotPresent' }] }
@@ -64,12 +63,12 @@ t.test('a dead runtime fails one start or stop of each pod, and its return repla
 
 t.test('a hung runtime makes the node not ready only after the timeout of a request', async t => {
   const cluster = startPod()
-  injectChange(cluster.world, { fault: 'pauseThread', thread: containersAddress })
+  cluster.world.setThreadPaused(containersAddress, true)
   cluster.advance(95_000)
   t.equal(readyOf(cluster).status, 'True')
   cluster.advance(55_000)
   t.hasStrict(readyOf(cluster), down)
-  injectChange(cluster.world, { fault: 'resumeThread', thread: containersAddress })
+  cluster.world.setThreadPaused(containersAddress, false)
   cluster.advance(15_000)
   t.equal(readyOf(cluster).status, 'True')
   t.hasStrict(cluster.status('a'), { ready: true, restartCount: 0 })

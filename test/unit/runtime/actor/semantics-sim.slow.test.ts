@@ -1,6 +1,6 @@
 import { Packr, Unpackr } from 'msgpackr'
 import { machineOf, type Outcome } from '../../../../lib/runtime/actor/index.js'
-import { injectChange, setLinkConditions, World } from '../../../../lib/runtime/sim/index.js'
+import { setLinkConditions, World } from '../../../../lib/runtime/sim/index.js'
 import type { FaultTarget, Harness, LogLine } from './harness.js'
 import { runSemanticsSuite } from './semantics.js'
 import {
@@ -51,29 +51,32 @@ class SimHarness implements Harness {
   }
 
   async kill(target: FaultTarget): Promise<void> {
-    if ('actor' in target) injectChange(this.#world, { fault: 'crashActor', ...target })
-    else if ('thread' in target) injectChange(this.#world, { fault: 'crashThread', ...target })
-    else injectChange(this.#world, { fault: 'crashMachine', ...target, power: false })
+    if ('actor' in target) this.#world.killActor(target.actor)
+    else if ('thread' in target) this.#world.killThread(target.thread)
+    else this.#world.killMachine(target.machine, false)
   }
 
   async cutPower(machine: string): Promise<void> {
-    injectChange(this.#world, { fault: 'crashMachine', machine, power: true })
+    this.#world.killMachine(machine, true)
   }
 
   async restorePower(machine: string): Promise<void> {
-    injectChange(this.#world, { fault: 'restartMachine', machine })
+    this.#world.restartMachine(machine)
   }
 
   async pause(target: FaultTarget): Promise<void> {
-    if ('actor' in target) injectChange(this.#world, { fault: 'pauseActor', ...target })
-    else if ('thread' in target) injectChange(this.#world, { fault: 'pauseThread', ...target })
-    else injectChange(this.#world, { fault: 'pauseMachine', ...target })
+    this.#setPaused(target, true)
   }
 
   async resume(target: FaultTarget): Promise<void> {
-    if ('actor' in target) injectChange(this.#world, { fault: 'resumeActor', ...target })
-    else if ('thread' in target) injectChange(this.#world, { fault: 'resumeThread', ...target })
-    else injectChange(this.#world, { fault: 'resumeMachine', ...target })
+    this.#setPaused(target, false)
+  }
+
+  #setPaused(target: FaultTarget, isPaused: boolean): void {
+    const world = this.#world
+    if ('actor' in target) return world.setActorPaused(target.actor, isPaused)
+    const threads = 'thread' in target ? [target.thread] : world.machine(target.machine).threads.keys()
+    for (const thread of threads) world.setThreadPaused(thread, isPaused)
   }
 
   lines(): readonly LogLine[] {
@@ -103,12 +106,11 @@ class SimHarness implements Harness {
   readonly setClocks: Harness['setClocks'] = async clocks => this.#world.setClocks(clocks)
 
   async fillDisk(machine: string, full: boolean): Promise<void> {
-    injectChange(this.#world, { fault: 'fullDisk', machine, full })
+    this.#world.machine(machine).disk.full = full
   }
 
   async slowDisk(machine: string, ms: number): Promise<void> {
-    // A sync takes at least 100 µs times the factor, so this makes it take at least `ms`.
-    injectChange(this.#world, { fault: 'slowDisk', machine, factor: ms * 10 })
+    this.#world.machine(machine).disk.delayMs = ms
   }
 
   async close(): Promise<void> {}

@@ -1,20 +1,17 @@
 import t from 'tap'
+import { planFaults, variantsOf } from '../../../../lib/faults/index.js'
+import { Nemesis } from '../../../../lib/faults/sim/index.js'
 import { storePorts } from '../../../../lib/io/simulated/index.js'
 import { ask, type Flow, type Ref, sleep } from '../../../../lib/runtime/actor/index.js'
-import {
-  failureDetectionUs,
-  healWorld,
-  injectChange,
-  Nemesis,
-  SimVolume,
-  World
-} from '../../../../lib/runtime/sim/index.js'
+import { failureDetectionUs, SimVolume, setLinkConditions, World } from '../../../../lib/runtime/sim/index.js'
 import { isLong } from '../../../support/long.js'
+import { topLevelSpecOf } from '../../../support/top-level-actors.js'
 import { type PuppetRef, testActors } from '../actor/test-actors.js'
 import { type LedgerProtocol, ledger } from './durable-ledger-actor.js'
 
 const seeds = Array.from({ length: isLong ? 20 : 6 }, (_, seed) => seed)
 const ledgers = ['m1/ledger', 'm2/ledger', 'm3/ledger'] as Ref<LedgerProtocol>[]
+const faultNames = ['kill', 'pause', 'cut', 'lose', 'reorder', 'drift', 'jump', 'slow-disk', 'fill-disk', 'fail-disk']
 const puppet = testActors.puppet as NonNullable<(typeof testActors)[string]>
 
 interface LedgerWrite {
@@ -48,13 +45,17 @@ function runWithFaults(seed: number): {
       }
     })
   })
-  const nemesis = new Nemesis(world, {
-    seed: seed + 1000,
+  const { faults } = planFaults(seed + 1000, {
+    variants: variantsOf(faultNames),
     everyMs: 300,
-    durationMsMax: 2000,
-    actors: address => address.endsWith('/ledger')
+    durationMs: { min: 0, max: 2000 },
+    forMs: 10_000
   })
-  nemesis.run(10_000, 3000)
+  const nemesis = new Nemesis(world, { seed, spec: topLevelSpecOf(ledgers) })
+  nemesis.run(faults, 10_000)
+  nemesis.heal()
+  world.restart(() => true)
+  world.run(world.nowMs + 3000)
   return { world, nemesis, acked, rejected, attempts }
 }
 
@@ -78,8 +79,8 @@ t.test(
     const faults = new Set<string>()
     for (const seed of seeds) {
       const { world, nemesis, acked, rejected } = runWithFaults(seed)
-      t.ok(nemesis.log.injected.length > 0, 'at least one fault was injected')
-      for (const [event] of world.trace.counts()) faults.add(event)
+      t.ok(nemesis.strikes.length > 0, 'at least one fault was injected')
+      for (const { kind } of nemesis.strikes) faults.add(kind)
       // Copy the lists, because the writers keep running during the reads.
       const [ackedWrites, rejectedWrites] = [[...acked], [...rejected]]
       for (const address of ledgers) {
@@ -107,48 +108,19 @@ t.test(
     }
     t.ok(acknowledged > 1000, `more than 1,000 writes were acknowledged (got ${acknowledged})`)
     t.ok(recoveries > 5 * seeds.length, `${recoveries} recoveries`)
-    for (const fault of [
-      'crashActor',
-      'crashThread',
-      'crashMachine',
-      'pauseThread',
-      'cut',
-      'lose',
-      'reorder',
-      'drift',
-      'jump',
-      'slowDisk',
-      'fullDisk',
-      'failDisk'
-    ])
-      t.ok(faults.has(fault), `${fault} was among the faults`)
+    for (const fault of faultNames) t.ok(faults.has(fault), `${fault} was among the faults`)
   }
 )
 
-t.test('machine clocks differ and never run backwards, and timers follow them', async t => {
+t.test('machine clocks differ, and timers follow them', async t => {
   const world = new World({ seed: 5, ports: storePorts })
   world.start('m1/a', puppet)
   world.start('m2/a', puppet)
   world.run(100)
-  const { real, wall } = world.machine('m1')
-  t.not(real.readAt(0), world.machine('m2').real.readAt(0))
-  let previous = { real: 0, wall: 0 }
-  for (let step = 0; step < 200; step++) {
-    world.run(world.nowMs + 7)
-    if (step % 10 === 0) injectChange(world, { fault: 'drift', machine: 'm1', rate: step % 20 === 0 ? 0.5 : 2 })
-    if (step % 10 === 3) injectChange(world, { fault: 'jump', machine: 'm1', byMs: 5 })
-    if (step % 10 === 5) injectChange(world, { fault: 'skew', machine: 'm1', byMs: step % 20 === 5 ? 500 : -500 })
-    if (step === 100) world.scaleCluster(60)
-    const now = { real: real.readAt(world.timeline.nowUs), wall: wall.readAt(world.timeline.nowUs) }
-    if (now.real < previous.real || now.wall < previous.wall)
-      t.fail(`a clock ran backwards at step ${step}: ${JSON.stringify({ now, shown: previous })}`)
-    previous = now
-  }
+  t.not(world.machine('m1').real.readAt(0), world.machine('m2').real.readAt(0))
   const fired: number[] = []
   world.onLog(({ event, atUs }) => void (event === 'fired' && fired.push(atUs)))
-  healWorld(world)
-  world.scaleCluster(1)
-  injectChange(world, { fault: 'drift', machine: 'm1', rate: 2 })
+  world.setClocks({ m1: { rate: 2 } })
   const startUs = world.timeline.nowUs
   world.client.call('m1/a' as PuppetRef, 1000, 'play', [{ do: 'timer', name: 'a', clock: 'monotonic', delayMs: 1000 }])
   world.client.call('m2/a' as PuppetRef, 1000, 'play', [{ do: 'timer', name: 'a', clock: 'monotonic', delayMs: 1000 }])
@@ -169,12 +141,12 @@ t.test('a crash behind a partition is reported when the partition heals, or afte
     world.onLog(({ event, atUs }) => void (event === 'down' && down.push(atUs)))
     world.client.call('m1/a' as PuppetRef, 1000, 'play', [{ do: 'monitor', actor: 'm2/b' }])
     world.run(world.nowMs + 100)
-    injectChange(world, { fault: 'cut', from: 'm2', to: 'm1' })
-    injectChange(world, { fault: 'crashMachine', machine: 'm2', power: false })
+    setLinkConditions(world, { 'm2>m1': { cut: true } })
+    world.killMachine('m2', false)
     const diedUs = world.timeline.nowUs
     world.run(world.nowMs + 5000)
     t.strictSame(down, [], 'the crash is not detected yet')
-    if (heals) healWorld(world)
+    if (heals) setLinkConditions(world, {})
     world.run(world.nowMs + 20_000)
     t.equal(down.length, 1)
     const afterUs = (down[0] as number) - diedUs
@@ -193,7 +165,7 @@ t.test('a one-way partition drops messages in that direction, but only delays a 
   world.start('m1/a', puppet)
   world.start('m2/b', puppet)
   world.run(100)
-  injectChange(world, { fault: 'cut', from: 'm1', to: 'm2' })
+  setLinkConditions(world, { 'm1>m2': { cut: true } })
   const notes: unknown[] = []
   world.onLog(({ event, fields }) => void (event === 'note' && notes.push(fields.text)))
   const play = (sender: string, to: string): unknown =>
@@ -204,11 +176,10 @@ t.test('a one-way partition drops messages in that direction, but only delays a 
   world.run(world.nowMs + 1000)
   t.strictSame(notes, ['m2/b to m1/a'])
   t.ok(world.isRunning('m2/b'), 'the stop has not arrived')
-  injectChange(world, { fault: 'heal', from: 'm1', to: 'm2' })
+  setLinkConditions(world, {})
   world.run(world.nowMs + 1000)
   t.notOk(world.isRunning('m2/b'), 'the stop arrives after the heal')
   t.equal(world.count('network: cut off'), 1)
-  t.throws(() => injectChange(world, { fault: 'crashMachine', machine: 'root', power: false }), /exempt/)
 })
 
 t.test('the `lose`, `duplicate` and `reorder` faults each have their intended effect on messages', async t => {
@@ -218,7 +189,7 @@ t.test('the `lose`, `duplicate` and `reorder` faults each have their intended ef
     world.start('m1/a', puppet)
     world.start('m2/b', puppet)
     world.run(100)
-    injectChange(world, { fault, from: '*', to: '*', share: 0.1 })
+    setLinkConditions(world, { 'm1>m2': { [fault === 'lose' ? 'loss' : fault]: 0.1 } })
     const notes: number[] = []
     world.onLog(({ event, fields }) => void (event === 'note' && notes.push(Number(fields.text))))
     for (let i = 0; i < count; i += 100) {
@@ -311,15 +282,15 @@ t.test('a parent actor is notified when its child fails to start', async t => {
     world.client.call(parent, 1000, 'play', [{ do: 'spawn', name: 'm1/x', actor: 'puppet', thread: 'm1/x' }])
   const startCount = (): number => world.count('started')
   spawn()
-  injectChange(world, { fault: 'crashThread', thread: 'm1/x' })
+  world.killThread('m1/x')
   world.run(world.nowMs + 100)
   t.hasStrict(reported, [{ actor: 'm1/x', reason: 'killed' }])
-  injectChange(world, { fault: 'crashMachine', machine: 'm1', power: true })
+  world.killMachine('m1', true)
   spawn()
   world.run(world.nowMs + 100)
   t.hasStrict(reported[1], { actor: 'm1/x', reason: 'machine down' })
   t.equal(startCount(), 1, 'only the parent has started')
-  injectChange(world, { fault: 'restartMachine', machine: 'm1' })
+  world.restartMachine('m1')
   spawn()
   world.run(world.nowMs + 100)
   t.equal(startCount(), 2)

@@ -5,7 +5,7 @@ import t from 'tap'
 import { store } from '../../../../actors/store.js'
 import { storePorts } from '../../../../lib/io/simulated/index.js'
 import { machineOf, type Ref } from '../../../../lib/runtime/actor/index.js'
-import { injectChange, World } from '../../../../lib/runtime/sim/index.js'
+import { World } from '../../../../lib/runtime/sim/index.js'
 import type { StoreMemberProtocol } from '../../../../lib/store/member/index.js'
 import type { Message } from '../../../../lib/store/raft/index.js'
 import {
@@ -341,8 +341,7 @@ t.test('writes are rejected while the disks of all followers are full, and accep
         ? response.value.alarms.map(({ member, alarm }) => `${member} ${alarm}`).sort()
         : response.error
     }
-    const setDiskFull = (member: string, full: boolean): void =>
-      injectChange(world, { fault: 'fullDisk', machine: machineOf(member), full })
+    const setDiskFull = (member: string, full: boolean): void => (world.machine(machineOf(member)).disk.full = full)
     setDiskFull(follower, true)
     for (let at = 0; at < 100; at++)
       if (!put(`a${at}`).ok) return t.fail(`seed ${seed}: one full disk of three stops writes`)
@@ -384,7 +383,7 @@ t.test('a new leader learns the commit index and reads are served even if all di
       })
     const [first] = members as [Ref<StoreMemberProtocol>]
     t.ok(put(first, 'a').ok)
-    for (const member of members) injectChange(world, { fault: 'fullDisk', machine: machineOf(member), full: true })
+    for (const member of members) world.machine(machineOf(member)).disk.full = true
     let acceptedWrites = 0
     while (acceptedWrites < 200 && put(first, `k${acceptedWrites}`).ok) acceptedWrites++
     t.ok(
@@ -396,7 +395,7 @@ t.test('a new leader learns the commit index and reads are served even if all di
       const status = world.client.call(member, 1_000, 'status')
       return status.ok && status.value.leader === member
     })
-    injectChange(world, { fault: 'crashActor', actor: leader as string })
+    world.killActor(leader as string)
     world.run(world.nowMs + 3_000)
     for (const member of members) {
       if (member === leader) continue

@@ -5,7 +5,7 @@ import t from 'tap'
 import { store } from '../../../../actors/store.js'
 import { storePorts } from '../../../../lib/io/simulated/index.js'
 import { machineOf, type Ref } from '../../../../lib/runtime/actor/index.js'
-import { injectChange, World } from '../../../../lib/runtime/sim/index.js'
+import { World } from '../../../../lib/runtime/sim/index.js'
 import { readStoppedStore, type StoppedDisk, type StoreMemberProtocol } from '../../../../lib/store/member/index.js'
 
 const keyCount = 12
@@ -32,13 +32,12 @@ class SimulatedStore {
       })
     }
     this.world.run(this.world.nowMs + 1_000)
-    for (const member of this.members)
-      injectChange(this.world, { fault: 'crashMachine', machine: machineOf(member), power: false })
+    for (const member of this.members) this.world.killMachine(machineOf(member), false)
     this.events.length = 0
   }
 
   restart(): void {
-    for (const member of this.members) injectChange(this.world, { fault: 'restartMachine', machine: machineOf(member) })
+    for (const member of this.members) this.world.restartMachine(machineOf(member))
     this.world.run(this.world.nowMs + 5_000)
   }
 
@@ -86,8 +85,7 @@ for (const [size, lost] of [
       const label = `${loss}, ${hasSnapshots ? 'with' : 'without'} snapshots`
       const cluster = new SimulatedStore(size, seed, hasSnapshots ? 5 : 1_000)
       const victims = cluster.members.slice(0, lost)
-      for (const actor of victims)
-        injectChange(cluster.world, { fault: 'loseFiles', machine: machineOf(actor), actor, loss })
+      for (const actor of victims) cluster.world.machine(machineOf(actor)).disk.volume(actor).loseFiles(loss)
       const backup = cluster.readBackup()
       t.equal(
         backup.loss === undefined,

@@ -1,6 +1,7 @@
 // The actors of a whole-cluster run. The caller passes them in, because this folder imports no actors and reads no
 // files.
 
+import type { SimulatedClusterSpec } from '../../../../faults/sim/index.js'
 import type { AnyActor } from '../../../../runtime/actor/index.js'
 import type { MessagePassingOptions } from '../../../../runtime/sim/index.js'
 
@@ -28,7 +29,7 @@ export interface SimMachineSpec {
   readonly children: readonly SimActorSpec[]
 }
 
-export interface ClusterActors extends MessagePassingOptions {
+export interface ClusterActors extends MessagePassingOptions, Pick<SimulatedClusterSpec, 'controllersOf'> {
   readonly supervisor: AnyActor
   readonly topology: (config: SimClusterConfig) => readonly SimMachineSpec[]
   /** The data files that the build generates, keyed by name. */

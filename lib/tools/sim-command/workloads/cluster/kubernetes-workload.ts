@@ -5,7 +5,7 @@ import type { Workload } from '../workload.js'
 import type { ClusterActors } from './cluster-actors.js'
 import { clusterEvents, requiredClusterEvents } from './coverage-events.js'
 import { ClusterRun } from './run-cluster-simulation.js'
-import { clusterDurationMs, clusterFaults, generateClusterRunConfig } from './run-config.js'
+import { clusterDurationMs, clusterFaults, componentFaultKinds, generateClusterRunConfig } from './run-config.js'
 
 export interface ClusterWorkload extends Workload {
   readonly scope: 'cluster'
@@ -20,6 +20,7 @@ export const kubernetes: ClusterWorkload = {
   forMs: clusterDurationMs,
   forMsMin: 15_000,
   faults: clusterFaults,
+  variants: componentFaultKinds,
   events: clusterEvents,
   requiredEvents: requiredClusterEvents,
   run: (seed, actors, options = {}, listener) =>

@@ -1,10 +1,12 @@
 // Runs a whole cluster with users, watchers and a nemesis. The faults then end, in some seeds first for only a majority
 // of the store, and the cluster must reach its desired state. Finally the history is checked.
 
+import type { FaultPlan } from '../../../../faults/index.js'
+import { Nemesis } from '../../../../faults/sim/index.js'
 import { clusterPorts } from '../../../../io/simulated/index.js'
 import { ApiClient, type ApiRef, type Resource, resources } from '../../../../kubernetes/client/index.js'
 import { machineOf, type Ref } from '../../../../runtime/actor/index.js'
-import { InjectionLog, type LogRecord, Nemesis, rootMachine, World } from '../../../../runtime/sim/index.js'
+import { type LogRecord, rootMachine, World } from '../../../../runtime/sim/index.js'
 import { firstLines, forkSeed, type Random, seededRandom } from '../../../../runtime/std/index.js'
 import type { StoreMemberProtocol } from '../../../../store/member/index.js'
 import type { StoreRef } from '../../../../store/storage/index.js'
@@ -17,6 +19,7 @@ import {
   type LeaderObservation,
   type MemberState
 } from '../../../checkers/index.js'
+import { enabledFaultsOf, tearShare } from '../fault-settings.js'
 import {
   countFaultsByKind,
   isFailing,
@@ -29,11 +32,11 @@ import type { RunControl } from '../store/client.js'
 import { UserScript } from './choose-next-user-request.js'
 import { WatchScript } from './choose-next-watch-step.js'
 import type { ClusterActors, SimMachineSpec } from './cluster-actors.js'
-import { ClusterFaults } from './component-faults.js'
 import { findConvergenceProblems } from './convergence.js'
 import type { ClusterEventName } from './coverage-events.js'
 import { customKindOfUser, findPolicyProblems, type UserCustomKind } from './crds-quotas-and-roles.js'
 import { runEvictor } from './evictor.js'
+import { planClusterFaults } from './fault-plans.js'
 import { clusterGuarantees, computePodStats } from './guarantee-names.js'
 import { InformerChecker } from './informer-checker.js'
 import { checkClusterInvariants } from './invariants/index.js'
@@ -80,13 +83,12 @@ export class ClusterRun {
   readonly #usersDone: (() => boolean)[] = []
   readonly #watchers: WatchScript[] = []
   readonly #informerCheckers: readonly InformerChecker[]
-  readonly #faults: ClusterFaults
+  readonly #faultPlans: readonly FaultPlan[]
   readonly #kinds: readonly UserCustomKind[]
   readonly #nemesis: Nemesis
   readonly #leaders: LeaderObservation[] = []
   readonly #violations: RunViolation[] = []
   readonly #counts = new Map<ClusterEventName, number>()
-  readonly #corruptedMachines = new Set<string>() // The machines whose disks a fault has corrupted.
   readonly #leadingManagers = new Set<string>()
   #firstOverlap: number | undefined
   #managerElections = 0 // How many times a controller-manager became the leader.
@@ -108,7 +110,7 @@ export class ClusterRun {
     this.#world = new World({
       seed: config.seed,
       ports: clusterPorts(actors.resources),
-      disk: { syncUs: config.syncUs },
+      disk: { syncUs: config.syncUs, tearShare },
       messagePassing: actors,
       observer: listener.observer
     })
@@ -129,18 +131,12 @@ export class ClusterRun {
       ? [new InformerChecker(resources.pods), new InformerChecker(resources.configMaps)]
       : []
     for (const machine of machines) this.#startMachine(machine, actors)
-    const names = machines.map(({ name }) => name).filter(name => name !== rootMachine)
-    const log = new InjectionLog(config.strikes)
-    this.#faults = new ClusterFaults(this.#world, config, seededRandom(forkSeed(random)), log)
+    this.#faultPlans = planClusterFaults(config, random)
     this.#nemesis = new Nemesis(this.#world, {
-      log,
       seed: forkSeed(random),
-      faultKinds: config.troubles,
-      kindsMin: config.troubles.length,
-      machines: () => names,
-      everyMs: config.troubleEveryMs,
+      spec: { machines, controllersOf: actors.controllersOf },
       corruptible: config.corruptible,
-      durationMsMax: 8_000
+      strikes: config.strikes
     })
   }
 
@@ -171,9 +167,8 @@ export class ClusterRun {
     this.#startInformerCheckers()
     this.#startEvictors()
     this.#startCrdClient()
-    this.#faults.start()
-    this.#nemesis.runFaultPhase(Math.max(0, config.forMs - config.calmMs - world.nowMs))
-    this.#faults.stop()
+    const faults = this.#faultPlans.flatMap(plan => plan.faults)
+    this.#nemesis.run(faults, Math.max(0, config.forMs - config.calmMs - world.nowMs))
     this.#control.stopping = true
     const hasMajorityConverged = this.#healMajority()
     const healedMs = world.nowMs
@@ -192,7 +187,7 @@ export class ClusterRun {
     this.#awaitWatchDelivery(deliveredRevision)
     this.#violations.push(...checkRaftInvariants({ leaders: this.#leaders, states }))
     const result = this.#result(converged, recoveredMs)
-    const strikes = isFailing(result) ? this.#nemesis.log.injected : []
+    const strikes = isFailing(result) ? this.#nemesis.strikes : []
     return {
       result: { ...result, strikes },
       history: undefined,
@@ -225,8 +220,8 @@ export class ClusterRun {
     // Corrupted stores are the first to stay faulty, because they can recover only if the other members form a majority
     // (docs/reference/store.md).
     const order = [
-      ...rotated.filter(name => this.#corruptedMachines.has(name)),
-      ...rotated.filter(name => !this.#corruptedMachines.has(name))
+      ...rotated.filter(name => this.#nemesis.hasCorrupted(name)),
+      ...rotated.filter(name => !this.#nemesis.hasCorrupted(name))
     ]
     if (stranded === 0 || this.#nemesis.heal(order.slice(0, stranded)).length === 0) return true
     this.#count('minority left behind')
@@ -264,6 +259,8 @@ export class ClusterRun {
     this.#count('election', Math.max(0, this.#leaders.length - 1))
     this.#count('eviction', pods.evictions)
     this.#count('controller failover', Math.max(0, this.#managerElections - 1))
+    const kills = this.#nemesis.strikes.filter(({ fault }) => fault.action === 'kill')
+    this.#count('machine lost', kills.filter(({ fault }) => this.#world.machines.has(fault.targets.join())).length)
     const members = this.#stores.length
     this.#count(`${members} store${members === 1 ? '' : 's'}` as ClusterEventName)
     return {
@@ -272,8 +269,8 @@ export class ClusterRun {
       violations: this.#violations,
       unknown: undefined,
       events: Object.fromEntries(this.#counts),
-      troubles: [...this.#config.journey, ...this.#config.troubles],
-      inflicted: countFaultsByKind(this.#nemesis.log.injected),
+      troubles: enabledFaultsOf(this.#faultPlans),
+      inflicted: countFaultsByKind(this.#nemesis.strikes),
       strikes: [],
       clients: this.#config.users,
       watchers: this.#watchers.length,
@@ -383,25 +380,21 @@ export class ClusterRun {
   #handleLogRecord({ atUs, address, event, fields }: LogRecord): void {
     switch (event) {
       case 'became leader':
-        this.#faults.leader = address
+        this.#nemesis.leader = address
         return void this.#leaders.push({ term: Number(fields.term), member: address, atUs })
       case 'snapshot installed':
         return this.#count('follower snapshot')
       case 'torn tail cut':
         return this.#count('torn tail')
-      case 'corruptDisk':
-        return void this.#corruptedMachines.add(String(fields.machine))
       case 'log damaged':
       case 'snapshot damaged':
         // Damage without an injected corruption means that the store damaged its own files. Report it here, because a
         // rejoin would repair and hide it.
-        if (!this.#corruptedMachines.has(machineOf(address)))
+        if (!this.#nemesis.hasCorrupted(machineOf(address)))
           this.#addViolation(guarantees.noDamage, `${address} at ${atUs} us: ${JSON.stringify(fields)}`)
         return this.#count('damaged log')
       case 'rejoined':
         return this.#count('rejoin')
-      case 'crashMachine':
-        return this.#count('machine lost')
       case 'started leading':
         if (this.#managerElections++ > 0) this.#recordRestart('')
         return this.#recordLeader(address)

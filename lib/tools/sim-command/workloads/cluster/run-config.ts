@@ -1,11 +1,11 @@
 // Derives the configuration of a whole-cluster run from its seed: the cluster's size, the clients' requests and the
 // faults.
 
-import type { NemesisFaultKind } from '../../../../runtime/sim/index.js'
+import { randomSubset } from '../../../../faults/index.js'
+import { strandFault } from '../../../../faults/sim/index.js'
 import { pick, type Random, seededRandom } from '../../../../runtime/std/index.js'
-import { filterRequested, randomBetween } from '../random-values.js'
+import { randomBetween } from '../random-values.js'
 import type { RunOptions } from '../run-options-and-result.js'
-import { strandFault } from '../store/run-config.js'
 import type { SimClusterConfig } from './cluster-actors.js'
 import { managedKinds } from './managed-kinds/index.js'
 import type { UserMix } from './user-operation-weights.js'
@@ -42,7 +42,7 @@ export interface ClusterRunConfig {
   readonly journeyEveryMs: number
   /** If set, `killWorker` occurs only once, at this time, and lasts until all faults end. */
   readonly workerLostAtMs?: number
-  readonly troubles: readonly NemesisFaultKind[]
+  readonly troubles: readonly string[]
   readonly troubleEveryMs: number
   /**
    * The machines whose disks may be corrupted. They must be a minority, or else acknowledged writes could legitimately
@@ -77,35 +77,37 @@ export interface ClusterRunConfig {
   readonly operationsMax: number
 }
 
-/**
- * The faults of the generic nemesis. All except disk corruption end by themselves. Message duplication and reordering
- * are left out, because links between threads never do either.
- */
-export const clusterNemesisFaults: readonly NemesisFaultKind[] = [
-  'crashThread',
-  'pauseActor',
-  'pauseThread',
-  'pauseMachine',
-  'isolate',
+const otherFaults = [
+  'pause',
   'partition',
-  'oneWay',
+  'cut',
   'slow',
   'lose',
   'drift',
   'jump',
-  'slowDisk',
-  'fullDisk',
-  'failDisk',
-  'corrupt'
+  'slow-disk',
+  'fill-disk',
+  'fail-disk',
+  'corrupt-disk'
 ]
 
-export const clusterFaults: readonly string[] = [...componentFaultKinds, ...clusterNemesisFaults, strandFault]
+/**
+ * The faults that ignore roles. Machines are only killed by role. Message duplication and reordering are left out,
+ * because links between threads never do either.
+ */
+const generalFaults = ['kill-thread', ...otherFaults]
+
+export const clusterFaults: readonly string[] = ['kill', ...otherFaults, strandFault]
+
+const isComponentFault = (name: string): boolean => componentFaultKinds.some(kind => kind === name)
+
+const requestedComponentFaults = (names: readonly string[]): ComponentFaultKind[] =>
+  componentFaultKinds.filter(kind => names.includes(kind) || names.includes('kill'))
 
 /** These faults make lease reads unsafe. Runs without them use lease reads, as in production. */
-const clockFaults: ReadonlySet<NemesisFaultKind> = new Set(['drift', 'jump'])
+const clockFaults: ReadonlySet<string> = new Set(['drift', 'jump'])
 
-const enabledShare = 0.5
-const kindsMin = 2 // At least this many component faults and this many nemesis faults are enabled.
+const kindsMin = 2 // At least this many component faults and this many general faults are enabled.
 /**
  * The fraction of runs that always enable `killWorker`, whose long outages cause taint-based evictions. Other runs may
  * enable it at random.
@@ -118,12 +120,6 @@ const informerCheckShare = 0.25
 const unlistableCrdShare = 0.3 // The fraction of runs with the client that creates CRDs whose objects cannot be listed.
 const evictionRunEvery = 4 // This is not drawn, so that every range of seeds has its share of these runs.
 export const clusterDurationMs = 60_000
-
-function randomSubset<V>(random: Random, kinds: readonly V[]): V[] {
-  let enabled: V[] = []
-  while (enabled.length < kindsMin) enabled = kinds.filter(kind => enabled.includes(kind) || random() < enabledShare)
-  return enabled
-}
 
 export function generateClusterRunConfig(seed: number, options: RunOptions = {}): ClusterRunConfig {
   const config = drawConfig(seed, options)
@@ -158,12 +154,12 @@ function drawConfig(seed: number, options: RunOptions): ClusterRunConfig {
   const { faults } = options
   const stores = pick(random, [1, 3, 3, 5])
   const hasWorkerOutage = random() < workerOutageShare
-  const others = randomSubset(random, componentFaultKinds)
+  const others = randomSubset(random, componentFaultKinds, kindsMin)
   const componentFaults = componentFaultKinds.filter(
     kind => others.includes(kind) || (hasWorkerOutage && kind === 'killWorker')
   )
-  const randomFaults = randomSubset(random, clusterNemesisFaults)
-  const enabledFaults = faults === undefined ? randomFaults : filterRequested(clusterNemesisFaults, faults)
+  const randomFaults = randomSubset(random, generalFaults, kindsMin)
+  const enabledFaults = faults?.filter(name => !isComponentFault(name)) ?? randomFaults
   const minoritySize = randomBetween(random, 1, Math.max(1, (stores - 1) >> 1))
   const strandsMinority = random() < strandShare
   return {
@@ -187,7 +183,7 @@ function drawConfig(seed: number, options: RunOptions): ClusterRunConfig {
     // For the same CPU time, many lightly loaded seeds find more bugs than a few heavily loaded ones.
     thinkMs: pick(random, [800, 1600, 3200]),
     timeoutMs: pick(random, [2_000, 10_000]),
-    journey: faults === undefined ? componentFaults : filterRequested(componentFaultKinds, faults),
+    journey: faults === undefined ? componentFaults : requestedComponentFaults(faults),
     journeyEveryMs: pick(random, [2_000, 4_000, 8_000]),
     troubles: enabledFaults,
     troubleEveryMs: pick(random, [1_500, 4_000, 10_000]),

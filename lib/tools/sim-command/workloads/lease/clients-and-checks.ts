@@ -1,6 +1,7 @@
 // The part of a store run that exercises leases: it starts their clients and checks the results.
 
-import { type Injection, type PendingResult, rootMachine, type World } from '../../../../runtime/sim/index.js'
+import { driftRateMax, type Strike } from '../../../../faults/sim/index.js'
+import { type PendingResult, rootMachine, type World } from '../../../../runtime/sim/index.js'
 import { forkSeed, type Random, seededRandom } from '../../../../runtime/std/index.js'
 import {
   checkLeases,
@@ -15,8 +16,8 @@ import type { FeatureRun, FeatureVerdict } from '../store/interface-for-testing-
 import type { StoreRunConfig } from '../store/run-config.js'
 import { LeaseClient, type LeaseLoad, LeaseRecorder } from './client.js'
 
-/** The highest rate at which a drifting clock can run (see lib/runtime/sim/inject-random-faults.ts). */
-const rateMax = 1.2001
+/** The highest rate at which a clock can run, including its natural drift. */
+const rateMax = driftRateMax + 0.0001
 const finalQueryTimeoutMs = 60_000
 // After this time, an indeterminate operation has either taken effect or never will.
 const indeterminateSettleMs = 5_000
@@ -65,20 +66,20 @@ export class LeaseRun implements FeatureRun {
   check(
     steadyUs: number | undefined,
     leaders: readonly LeaderObservation[],
-    injections: readonly Injection[]
+    strikes: readonly Strike[]
   ): FeatureVerdict {
-    const leases = this.#history(steadyUs, leaders, injections)
+    const leases = this.#history(steadyUs, leaders, strikes)
     return { violations: checkLeases(leases), histories: { leases } }
   }
 
   #history(
     steadyUs: number | undefined,
     leaders: readonly LeaderObservation[],
-    injections: readonly Injection[]
+    strikes: readonly Strike[]
   ): LeaseHistory {
-    const jumps = injections.flatMap(({ atMs, faults }) =>
-      faults.flatMap(fault => (fault.fault === 'jump' ? [{ atUs: atMs * 1000, byUs: fault.byMs * 1000 }] : []))
-    )
+    const jumps = strikes
+      .filter(({ fault }) => fault.action === 'jump')
+      .map(({ atMs, fault: { byMs = 0 } }) => ({ atUs: atMs * 1000, byUs: byMs * 1000 }))
     const lastElectionUs = leaders.at(-1)?.atUs ?? 0
     return {
       operations: this.#leaseRecorder.operations,

@@ -25,6 +25,7 @@ export const defineStoreWorkload = (definition: {
   forMs: storeDurationMs,
   forMsMin: 500,
   faults: storeFaults,
+  variants: ['loseFiles'],
   events: storeEvents,
   requiredEvents: [...definition.requiredEvents, 'minority left behind', '1 member', '3 members', '5 members'],
   run: (seed, actors, options = {}, listener) =>

@@ -1,7 +1,8 @@
 // The interface for testing a store feature, such as leases or auth, within a store run. Each feature has its own
 // clients and checks.
 
-import type { Injection, PendingResult } from '../../../../runtime/sim/index.js'
+import type { Strike } from '../../../../faults/sim/index.js'
+import type { PendingResult } from '../../../../runtime/sim/index.js'
 import type { LeaderObservation, Violation } from '../../../checkers/index.js'
 import type { WorkloadRun } from '../run-options-and-result.js'
 import type { StoreEventName } from './coverage-events.js'
@@ -14,11 +15,7 @@ export interface FeatureRun {
   /**
    * Checks the recorded history. `steadyUs` is the time by which the store had recovered, or undefined if it never did.
    */
-  check(
-    steadyUs: number | undefined,
-    leaders: readonly LeaderObservation[],
-    injections: readonly Injection[]
-  ): FeatureVerdict
+  check(steadyUs: number | undefined, leaders: readonly LeaderObservation[], strikes: readonly Strike[]): FeatureVerdict
   readonly operations: readonly unknown[]
   events(leaders: readonly LeaderObservation[]): Partial<Record<StoreEventName, number>>
   /** True if the store creates revisions that belong to no recorded key-value operation, as when a lease expires. */

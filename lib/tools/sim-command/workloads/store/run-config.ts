@@ -4,11 +4,13 @@
 // Rates and limits vary between seeds by orders of magnitude, and each run disables about half of the possible events.
 // If everything were enabled at once, no single scenario would be explored in depth.
 
-import { diskDefaults, isDiskDamage, type NemesisFaultKind, nemesisFaultKinds } from '../../../../runtime/sim/index.js'
+import { variantsOf } from '../../../../faults/index.js'
+import { strandFault } from '../../../../faults/sim/index.js'
+import { diskDefaults } from '../../../../runtime/sim/index.js'
 import { forkSeed, integerBelow, pick, type Random, seededRandom } from '../../../../runtime/std/index.js'
 import type { AuthLoad } from '../auth/operation-generator.js'
 import type { LeaseLoad } from '../lease/client.js'
-import { filterRequested, randomBetween } from '../random-values.js'
+import { randomBetween } from '../random-values.js'
 import type { RunOptions } from '../run-options-and-result.js'
 
 /** The relative weights of a store client's operations. */
@@ -97,7 +99,8 @@ export interface StoreRunConfig extends StoreLoad {
    */
   readonly stranded: number
   readonly strandedFirst: number
-  readonly troubles: readonly NemesisFaultKind[]
+  /** The names of the faults, of whose variants a seed enables at least `troublesMin`. */
+  readonly troubles: readonly string[]
   readonly troublesMin: number
   readonly troubleEveryMs: number
   readonly troubleLastsMsMax: number
@@ -126,14 +129,17 @@ const faultDurationMsMax = 6_000
 const strandShare = 0.4 // The fraction of multi-member runs in which a minority heals last.
 const unlimited = Number.POSITIVE_INFINITY
 
-const storeNemesisFaults: readonly NemesisFaultKind[] = nemesisFaultKinds.filter(fault => fault !== 'duplicate')
-
 /**
- * The fault in which a minority stays faulty while the majority is healed. Unlike other faults, it happens only at the
- * end of a run.
+ * `duplicate` is left out, because kabuki's real links never duplicate. It would also make every failure indeterminate,
+ * since a rejected copy of a request may follow one that was handled.
  */
-export const strandFault = 'strand'
-export const storeFaults: readonly string[] = [...storeNemesisFaults, strandFault]
+export const storeFaults: readonly string[] = [
+  ...['kill', 'pause', 'partition', 'cut', 'slow', 'lose', 'reorder', 'skew', 'drift', 'jump'],
+  ...['slow-disk', 'fill-disk', 'fail-disk', 'corrupt-disk', strandFault]
+]
+
+/** Returns whether a named fault destroys data that was already synced. */
+export const isDiskDamage = (name: string): boolean => variantsOf([name])[0]?.action === 'corrupt-disk'
 
 export function generateStoreRunConfig(
   seed: number,
@@ -156,7 +162,7 @@ export function generateStoreRunConfig(
   const strandsByDefault = random() < strandShare
   const sync = pick(random, [diskDefaults.syncUs, diskDefaults.syncUs, slowSyncUs])
   const strands = minority > 0 && (options.faults?.includes(strandFault) ?? strandsByDefault)
-  const allowedFaults = filterRequested(storeNemesisFaults, options.faults).filter(fault => {
+  const allowedFaults = (options.faults ?? [...storeFaults, 'loseFiles']).filter(fault => {
     if (load.leaseReads === true && (fault === 'drift' || fault === 'jump')) return false
     return !isDiskDamage(fault) || minority > 0
   })
@@ -172,7 +178,7 @@ export function generateStoreRunConfig(
     stranded: strands ? strandedCount : 0,
     strandedFirst: first,
     troubles: allowedFaults,
-    troublesMin: options.faults === undefined ? faultKindsMin : allowedFaults.length,
+    troublesMin: options.faults === undefined ? faultKindsMin : unlimited,
     troubleEveryMs: pick(random, [150, 400, 1000]),
     troubleLastsMsMax: faultDurationMsMax,
     leaderShare: pick(random, [0, 0, 0.5]),

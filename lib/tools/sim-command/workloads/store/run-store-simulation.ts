@@ -1,17 +1,11 @@
 // Runs store members with clients, watchers and a nemesis. The faults then end, in some seeds first for only a
 // majority, and all members must recover. Finally the history is checked.
 
+import { type FaultPlan, planFaults, variantsOf } from '../../../../faults/index.js'
+import { Nemesis, type PlannedMachine } from '../../../../faults/sim/index.js'
 import { storePorts } from '../../../../io/simulated/index.js'
 import { machineOf, type Ref } from '../../../../runtime/actor/index.js'
-import {
-  InjectionLog,
-  isDiskDamage,
-  type LogRecord,
-  Nemesis,
-  type PendingResult,
-  rootMachine,
-  World
-} from '../../../../runtime/sim/index.js'
+import { type LogRecord, type PendingResult, rootMachine, World } from '../../../../runtime/sim/index.js'
 import { forkSeed, type Random, seededRandom } from '../../../../runtime/std/index.js'
 import type { StoreMemberProtocol } from '../../../../store/member/index.js'
 import {
@@ -25,6 +19,7 @@ import {
   violation
 } from '../../../checkers/index.js'
 import { AuthRun } from '../auth/clients-and-checks.js'
+import { enabledFaultsOf, faultRateSpread, tearShare } from '../fault-settings.js'
 import { LeaseRun } from '../lease/clients-and-checks.js'
 import {
   countFaultsByKind,
@@ -39,7 +34,7 @@ import { keyEnd, keyPrefix, readerMix, StoreClient, type StoreRunControl } from 
 import { countEvents, eventsByLogMessage, membershipChangeEvents, type StoreEventName } from './coverage-events.js'
 import type { FeatureRun } from './interface-for-testing-features.js'
 import { MembershipChanger } from './membership-changer.js'
-import type { StoreRunConfig } from './run-config.js'
+import { isDiskDamage, type StoreRunConfig } from './run-config.js'
 import { RaftLogSampler } from './sample-raft-logs.js'
 import { generateWatcherOptions, StoreWatcher } from './watcher.js'
 
@@ -64,8 +59,8 @@ export class StoreRun {
   readonly #logSampler: RaftLogSampler
   readonly #violations: Violation[] = []
   readonly #counts = new Map<StoreEventName, number>()
-  readonly #corruptedMachines = new Set<string>() // The machines whose disks a fault has corrupted.
   readonly #nemesis: Nemesis
+  readonly #faultPlan: FaultPlan
   readonly #feature: FeatureRun | undefined
   readonly #membershipChanger: MembershipChanger | undefined
 
@@ -78,7 +73,7 @@ export class StoreRun {
     this.#world = new World({
       seed: forkSeed(random),
       ports: storePorts,
-      disk: { syncUs: config.syncUs },
+      disk: { syncUs: config.syncUs, tearShare },
       messagePassing: actors,
       observer: listener.observer
     })
@@ -89,18 +84,14 @@ export class StoreRun {
     if (listener.logged !== undefined) this.#world.onLog(listener.logged)
     for (const member of config.members)
       this.#world.start(member, actors.store, { ...config.args, members: config.members })
-    this.#nemesis = new Nemesis(this.#world, {
-      seed: forkSeed(random),
-      faultKinds: config.troubles,
-      machines: () => this.#allMembers.map(member => machineOf(member)),
-      actors: address => this.#allMembers.includes(address),
+    this.#nemesis = this.#createNemesis(forkSeed(random))
+    this.#faultPlan = planFaults(forkSeed(random), {
+      variants: variantsOf(config.troubles),
+      variantsMin: config.troublesMin,
       everyMs: config.troubleEveryMs,
-      durationMsMax: config.troubleLastsMsMax,
-      preferredTarget: () => this.#leaders.slice(-1).map(({ member }) => machineOf(member))[0],
-      preferredTargetShare: config.leaderShare,
-      kindsMin: config.troublesMin,
-      corruptible: config.corruptible,
-      log: new InjectionLog(config.strikes)
+      rateSpread: faultRateSpread,
+      durationMs: { min: 0, max: config.troubleLastsMsMax },
+      forMs: config.safetyMs
     })
     this.#feature = this.#createFeatureRun(random)
   }
@@ -113,7 +104,7 @@ export class StoreRun {
     this.#startWatchers()
     this.#startClients()
     const membershipChanges = this.#startMembershipChanges()
-    this.#nemesis.runFaultPhase(config.safetyMs)
+    this.#nemesis.run(this.#faultPlan.faults, config.safetyMs)
     this.#settleMembers(membershipChanges)
     const hasMajorityRecovered = this.#healMajority()
     const healedMs = world.nowMs
@@ -129,11 +120,11 @@ export class StoreRun {
     world.run(world.nowMs + quietMs)
     if (recovered) this.#checkRemoved()
     this.#violations.push(...checkRaftInvariants({ leaders: this.#leaders, states, logs: this.#logSampler.samples }))
-    const featureVerdict = this.#feature?.check(steadyUs, this.#leaders, this.#nemesis.log.injected)
+    const featureVerdict = this.#feature?.check(steadyUs, this.#leaders, this.#nemesis.strikes)
     this.#violations.push(...(featureVerdict?.violations ?? []))
     const result = this.#result(recovered, recoveredMs, featureVerdict?.unknown)
     return {
-      result: isFailing(result) ? { ...result, strikes: this.#nemesis.log.injected } : result,
+      result: isFailing(result) ? { ...result, strikes: this.#nemesis.strikes } : result,
       history: this.#recorder,
       ...featureVerdict?.histories,
       compactsByItself: 'compactEveryMs' in this.#config.args
@@ -160,8 +151,8 @@ export class StoreRun {
       violations: [...this.#violations, ...verdict.violations],
       unknown: unknown ?? verdict.unknown,
       events,
-      troubles: this.#nemesis.enabledKinds,
-      inflicted: countFaultsByKind(this.#nemesis.log.injected),
+      troubles: enabledFaultsOf([this.#faultPlan]),
+      inflicted: countFaultsByKind(this.#nemesis.strikes),
       strikes: [],
       clients: this.#clients.length,
       watchers: this.#watchers.length - this.#config.members.length,
@@ -193,10 +184,25 @@ export class StoreRun {
     return auth && new AuthRun(this.#world, this.#config, auth, forkRandom(random), this.#recorder, this.#control)
   }
 
-  /**
-   * Periodically restarts crashed members, as a supervisor would. Machines that are down are restarted by the nemesis
-   * instead.
-   */
+  #createNemesis(seed: number): Nemesis {
+    const { leaderShare, corruptible, strikes } = this.#config
+    const listMachines = (): PlannedMachine[] => [
+      ...this.#allMembers.map(address => ({
+        name: machineOf(address),
+        children: [{ address, actor: 'store', args: undefined, thread: address }]
+      })),
+      { name: clientMachine, children: [] }
+    ]
+    const spec = {
+      get machines() {
+        return listMachines()
+      },
+      controllersOf: () => ({ ok: true })
+    }
+    return new Nemesis(this.#world, { seed, spec, leaderShare, corruptible, strikes })
+  }
+
+  /** Periodically restarts the crashed members that no fault keeps down, as a supervisor would. */
   #supervise(): void {
     const { restartMs } = this.#config
     this.#world.at(this.#world.nowMs + restartMs, () => {
@@ -269,15 +275,11 @@ export class StoreRun {
         return this.#count('election while joint', this.#membershipChanger?.isJoint === true ? 1 : 0)
       case 'membership changed':
         return this.#count(membershipChangeEvents[fields.kind as string] as StoreEventName)
-      case 'corruptDisk':
-      case 'loseFiles':
-        this.#corruptedMachines.add(String(fields.machine))
-        return
       case 'log damaged':
       case 'snapshot damaged':
         // Damage without an injected corruption means that the member damaged its own files. Report it here, because a
         // rejoin would repair and hide it.
-        if (!this.#corruptedMachines.has(machineOf(address)))
+        if (!this.#nemesis.hasCorrupted(machineOf(address)))
           this.#violations.push(
             violation(guarantees.noDamage, `${address} at ${atUs} us: ${event} ${JSON.stringify(fields)}`)
           )
@@ -316,6 +318,7 @@ export class StoreRun {
     )
       this.#violations.push(violation(guarantees.removedStops, `${member} at ${atUs} us leads term ${term}`))
     this.#leaders.push(leader)
+    this.#nemesis.leader = member
   }
 
   #count(event: StoreEventName, by = 1): void {
@@ -414,14 +417,14 @@ export class StoreRun {
       machineOf(member)
     )
     const order = [
-      ...machines.filter(name => this.#corruptedMachines.has(name)),
-      ...machines.filter(name => !this.#corruptedMachines.has(name))
+      ...machines.filter(name => this.#nemesis.hasCorrupted(name)),
+      ...machines.filter(name => !this.#nemesis.hasCorrupted(name))
     ]
     const strandedMachines = new Set(this.#nemesis.heal(order.slice(0, stranded)))
     if (strandedMachines.size === 0) return true
     this.#count('minority left behind')
     const healthyMembers = members.filter(
-      member => !strandedMachines.has(machineOf(member)) && !this.#corruptedMachines.has(machineOf(member))
+      member => !strandedMachines.has(machineOf(member)) && !this.#nemesis.hasCorrupted(machineOf(member))
     )
     return this.#awaitWritable(healthyMembers, this.#world.nowMs + recoveryMs, guarantees.majority)
   }

@@ -45,7 +45,8 @@ t.test('a seed generates the same faults regardless of the leader and of actors 
 t.test('a long fault plan covers every fault kind and eligible target, without overlapping duplicates', async t => {
   const plan = planOf(status, 1, 3_600_000)
   for (const kind of liveFaultKinds) t.ok(plan.filter(fault => fault.kind === kind).length > 20, kind)
-  const targetNames = new Set(plan.flatMap(({ fault }) => fault?.targets.slice(0, 1) ?? []))
+  const targetNames = new Set(plan.flatMap(({ fault }) => fault?.targets[0]?.split(',') ?? []))
+  targetNames.delete('*')
   const controllers = [...targetNames].filter(name => findController(name.split('/')[1]) !== undefined)
   t.equal(controllers.length, 6, 'six existing controllers are targeted')
   t.strictSame(

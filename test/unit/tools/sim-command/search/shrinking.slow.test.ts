@@ -11,7 +11,6 @@ import { inlineRunner } from './inline-runner.js'
 
 const module = new URL('./flawed-seed.js', import.meta.url).href
 const workload = 'kv'
-// The first failing seed must fail early in its run, because shrinking cannot remove the time before the failure.
 const seedFirst = 1
 const seedsMax = 8
 const forMs = 6_000
@@ -25,7 +24,9 @@ t.test('stale reads from a restarted member are found, and the failing seed shri
     order: { workload, options: { forMs } }
   }))
   t.strictSame(await inlineRunner.runAll<SeedResponse>(tasks, seedResult => void results.push(seedResult)), [])
-  const failing = results.filter(isFailing).sort((a, b) => a.seed - b.seed)
+  // Shrinking cannot remove the time before the failure, so take the run in which a member is killed earliest.
+  const firstKillMs = ({ strikes }: SeedResponse) => strikes.find(({ kind }) => kind === 'kill')?.atMs ?? forMs
+  const failing = results.filter(isFailing).sort((a, b) => firstKillMs(a) - firstKillMs(b))
   t.ok(
     failing.length > seedsMax / 4,
     `more than a quarter of the seeds find the bug (${failing.length} of ${seedsMax})`
