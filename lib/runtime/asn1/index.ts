@@ -35,4 +35,5 @@ export {
 } from '@peculiar/asn1-x509'
 export { attributeIds } from './attribute-ids.js'
 export { decodeDer, encodeDer, tryDecodeDer } from './der.js'
-export { findExtension, requestedExtensions } from './extensions.js'
+export { findExtension } from './extensions.js'
+export { requestedExtensions, requestInfoOf } from './requests.js'

@@ -3,7 +3,7 @@
 import { createPrivateKey } from 'node:crypto'
 import { chmodSync, mkdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { CertificateAndKey } from '../../../io/crypto/node/x509/index.js'
+import type { KeyPair } from '../../../io/crypto/index.js'
 import type { ClusterConfig } from '../../../kubernetes/topology/index.js'
 import type { ClusterCredentials } from './credentials.js'
 import { issueClientCertificate, writeFileAtomically } from './pki.js'
@@ -13,7 +13,7 @@ export interface KubeconfigOptions {
   readonly user: string
   readonly server: string // For example, https://127.0.0.1:6443.
   readonly caPem: string
-  readonly client: CertificateAndKey
+  readonly client: KeyPair
   readonly namespace?: string
 }
 
@@ -31,7 +31,7 @@ export function writeKubeconfigs(
 ): void {
   const { pki, rootCaPem: caPem, signingKeyPem } = credentials
   if (pki === undefined) return
-  const write = (file: string, user: string, client: CertificateAndKey): void =>
+  const write = (file: string, user: string, client: KeyPair): void =>
     writeKubeconfig(join(dataDir, file), { cluster: 'kabuki', user, server, caPem, client })
   write(kubeconfigFile, 'kubernetes-admin', pki.admin)
   for (const [component, count] of Object.entries({

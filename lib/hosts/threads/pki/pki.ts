@@ -8,12 +8,8 @@ import { createPublicKey, sign, X509Certificate } from 'node:crypto'
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
-import {
-  type CertificateAndKey,
-  type LeafSubject,
-  makeAuthority,
-  makeLeaf
-} from '../../../io/crypto/node/x509/index.js'
+import type { KeyPair } from '../../../io/crypto/index.js'
+import { type LeafSubject, makeAuthority, makeLeaf } from '../../../io/crypto/node/x509/index.js'
 import { replaceFile } from '../../../runtime/platform/index.js'
 
 export interface PkiOptions {
@@ -31,20 +27,20 @@ export interface PkiOptions {
 export interface Pki {
   readonly caPem: string
   /** The cluster's CA, which signs the certificates that the cluster issues. */
-  readonly authority: CertificateAndKey
-  readonly server: CertificateAndKey
+  readonly authority: KeyPair
+  readonly server: KeyPair
   /** The client certificate of the user `kubernetes-admin` in the group `system:masters`. */
-  readonly admin: CertificateAndKey
+  readonly admin: KeyPair
   /** The serving certificate of all kubelets. As in upstream, clients do not check whose certificate it is. */
-  readonly kubelet: CertificateAndKey
+  readonly kubelet: KeyPair
   /** The client certificate that API servers present to kubelets. */
-  readonly kubeletClient: CertificateAndKey
+  readonly kubeletClient: KeyPair
   /**
    * The client certificate that API servers present to aggregated API servers. Its CA signs nothing else, because the
    * holder of such a certificate can act as any user.
    */
-  readonly frontProxy: CertificateAndKey & { readonly caPem: string }
-  readonly frontProxyAuthority: CertificateAndKey
+  readonly frontProxy: KeyPair & { readonly caPem: string }
+  readonly frontProxyAuthority: KeyPair
 }
 
 const dayMs = 86_400_000
@@ -70,7 +66,7 @@ export function ensurePki({ directory, hosts = [], nowMs, shared }: PkiOptions):
   mkdirSync(directory, { recursive: true, mode: 0o700 })
   chmodSync(directory, 0o700)
   const names = [...new Set([...serverNames, ...hosts])]
-  const ensureAuthority = (file: string, provided: CertificateAndKey | undefined): CertificateAndKey => {
+  const ensureAuthority = (file: string, provided: KeyPair | undefined): KeyPair => {
     const stored = readKeyPair(directory, file)
     if (provided !== undefined)
       return stored?.certPem === provided.certPem && stored.keyPem === provided.keyPem
@@ -80,12 +76,7 @@ export function ensurePki({ directory, hosts = [], nowMs, shared }: PkiOptions):
     return writeKeyPair(directory, file, makeAuthority(validityPeriod(nowMs, authorityDays)))
   }
   const authority = ensureAuthority('ca', shared?.authority)
-  const ensureLeaf = (
-    file: string,
-    covered: readonly string[],
-    subject: LeafSubject,
-    issuer = authority
-  ): CertificateAndKey => {
+  const ensureLeaf = (file: string, covered: readonly string[], subject: LeafSubject, issuer = authority): KeyPair => {
     const stored = readKeyPair(directory, file)
     const found = stored !== undefined && isIssuedBy(stored, issuer) ? stored : undefined
     if (found !== undefined && isCurrent(found, covered, nowMs)) return found
@@ -117,7 +108,7 @@ export function ensurePki({ directory, hosts = [], nowMs, shared }: PkiOptions):
 }
 
 /** Issues a serving certificate for a server that the user runs on this machine. */
-export const certifyServer = ({ authority }: Pki, nowMs: number): CertificateAndKey =>
+export const certifyServer = ({ authority }: Pki, nowMs: number): KeyPair =>
   makeLeaf(
     authority,
     { commonName: 'localhost', organizations: [], hosts: localNames },
@@ -136,7 +127,7 @@ export const issueClientCertificate = (
   { authority }: Pki,
   { user, groups, keyPem }: ClientIdentity,
   nowMs: number
-): CertificateAndKey =>
+): KeyPair =>
   makeLeaf(authority, { commonName: user, organizations: groups, hosts: [] }, validityPeriod(nowMs, leafDays), keyPem)
 
 /** Returns a bearer token for a user and its groups. The API server checks it in `tokens-for-programs-on-host.ts`. */
@@ -152,7 +143,7 @@ const validityPeriod = (nowMs: number, days: number): { readonly notBefore: Date
 })
 
 /** Returns whether the certificate belongs to its key, and was signed by that CA. */
-function isIssuedBy(issued: CertificateAndKey, authority: CertificateAndKey): boolean {
+function isIssuedBy(issued: KeyPair, authority: KeyPair): boolean {
   try {
     const certificate = new X509Certificate(issued.certPem)
     const key = createPublicKey(issued.keyPem).export({ type: 'spki', format: 'pem' })
@@ -164,13 +155,13 @@ function isIssuedBy(issued: CertificateAndKey, authority: CertificateAndKey): bo
   }
 }
 
-function isCurrent({ certPem }: CertificateAndKey, names: readonly string[], nowMs: number): boolean {
+function isCurrent({ certPem }: KeyPair, names: readonly string[], nowMs: number): boolean {
   const certificate = new X509Certificate(certPem)
   if (Date.parse(certificate.validFrom) > nowMs || Date.parse(certificate.validTo) < nowMs + renewBeforeMs) return false
   return names.every(name => (isIP(name) > 0 ? certificate.checkIP(name) : certificate.checkHost(name)) !== undefined)
 }
 
-function readKeyPair(directory: string, name: string): CertificateAndKey | undefined {
+function readKeyPair(directory: string, name: string): KeyPair | undefined {
   try {
     return {
       certPem: readFileSync(join(directory, `${name}.crt`), 'utf8'),
@@ -185,7 +176,7 @@ function readKeyPair(directory: string, name: string): CertificateAndKey | undef
  * Writes the key, and then the certificate. A crash in between leaves a mismatched pair, which the next start
  * regenerates.
  */
-function writeKeyPair(directory: string, name: string, issued: CertificateAndKey): CertificateAndKey {
+function writeKeyPair(directory: string, name: string, issued: KeyPair): KeyPair {
   writeFileAtomically(join(directory, `${name}.key`), issued.keyPem)
   writeFileAtomically(join(directory, `${name}.crt`), issued.certPem)
   return issued

@@ -1,11 +1,10 @@
 // Validates the certificate that a signer issues for a PodCertificateRequest. As in upstream, most errors skip the
 // remaining checks.
 
-import { encodeDer } from '../../../runtime/asn1/index.js'
+import { encodeDer, requestInfoOf } from '../../../runtime/asn1/index.js'
 import { decodeBase64, equalBytes, readPem } from '../../../runtime/std/index.js'
 import { byteLength, type FieldError, parseTime } from '../../object/index.js'
 import { FieldValidator } from '../field-validator.js'
-import { requestInfoOf } from './pkcs10.js'
 import type { PodCertificateRequest } from './pod-certificate-request.js'
 import { lifetimeSecondsMin } from './signer-validation.js'
 import { type ParsedCertificate, parseCertificate } from './x509.js'

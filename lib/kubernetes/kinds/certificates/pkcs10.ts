@@ -29,7 +29,7 @@ const blockType = 'CERTIFICATE REQUEST'
 export function parseCertificateRequest(text: string): ParsedCertificateRequest {
   const block = pemBlocks(text)[0]
   if (block?.type !== blockType) return { ok: false, error: `PEM block type must be ${blockType}` }
-  const info = requestInfoOf(block.bytes)
+  const info = asn1.requestInfoOf(block.bytes)
   if (info === undefined) return { ok: false, error: 'asn1: structure error: not a certificate request' }
   const attributes = [...info.subject].flatMap(part => [...part])
   const valuesOf = (id: string): string[] => attributes.flatMap(({ type, value }) => (type === id ? `${value}` : []))
@@ -45,10 +45,6 @@ export function parseCertificateRequest(text: string): ParsedCertificateRequest 
 
 /** Returns the PEM blocks in a base64-encoded text. */
 export const pemBlocks = (text: string): PemBlock[] => readPem(tryAtob(text) ?? '')
-
-/** Returns the signed part of a DER-encoded request, or undefined if the request is malformed. */
-export const requestInfoOf = (bytes: Uint8Array): asn1.CertificationRequestInfo | undefined =>
-  asn1.tryDecodeDer(bytes, asn1.CertificationRequest)?.certificationRequestInfo
 
 /** Collects the hosts from every extension that has any, so that none is signed unchecked. */
 function hostsOf(info: asn1.CertificationRequestInfo): Hosts | undefined {

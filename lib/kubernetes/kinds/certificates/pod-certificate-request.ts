@@ -23,7 +23,6 @@ import { defineKind, keepSpecAndMetadata, specAndMetadataFields, statusSubresour
 import { FieldValidator, sortedByKey } from '../field-validator.js'
 import type { Kind } from '../kind.js'
 import { base64Bytes, validateImmutable } from '../validation.js'
-import { requestInfoOf } from './pkcs10.js'
 import { checkSignerName, checkUserAnnotations, lifetimeSecondsMaxOf, lifetimeSecondsMin } from './signer-validation.js'
 
 export interface PodCertificateRequest extends ApiObject {
@@ -126,7 +125,7 @@ function validateSpec({ spec }: PodCertificateRequest): readonly FieldError[] {
       'exactly one of (stubPKCS10Request) or (pkixPublicKey, proofOfPossession) must be set'
     )
   else if (base64Bytes(stub) > stubBytesMax) validator.tooLong('stubPKCS10Request', stubBytesMax)
-  else checkKey(validator, 'stubPKCS10Request', requestInfoOf(decodeBase64(stub))?.subjectPKInfo)
+  else checkKey(validator, 'stubPKCS10Request', asn1.requestInfoOf(decodeBase64(stub))?.subjectPKInfo)
   return validator.errors
 }
 

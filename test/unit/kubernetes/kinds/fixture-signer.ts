@@ -5,9 +5,8 @@ import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:cryp
 import { signCertificate } from '../../../../lib/io/crypto/node/x509/certificates.js'
 import { nameExtensions } from '../../../../lib/io/crypto/node/x509/extensions.js'
 import { publicKeyInfoOf } from '../../../../lib/io/crypto/node/x509/signatures.js'
-import { requestInfoOf } from '../../../../lib/kubernetes/kinds/certificates/pkcs10.js'
 import { formatTime } from '../../../../lib/kubernetes/object/index.js'
-import { Name, type SubjectPublicKeyInfo } from '../../../../lib/runtime/asn1/index.js'
+import { Name, requestInfoOf, type SubjectPublicKeyInfo } from '../../../../lib/runtime/asn1/index.js'
 
 /**
  * Generates the key as text, because Node 20 can deadlock if it collects garbage while it reads the details of a

@@ -4,6 +4,7 @@ import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, X50
 import { isIP } from 'node:net'
 import * as asn1 from '../../../../runtime/asn1/index.js'
 import { formatPem, memoizeByObject } from '../../../../runtime/std/index.js'
+import type { KeyPair } from '../../index.js'
 import {
   authorityKeyExtension,
   constraintsExtension,
@@ -12,11 +13,6 @@ import {
   usageExtensions
 } from './extensions.js'
 import { publicKeyInfoOf, signerOf } from './signatures.js'
-
-export interface CertificateAndKey {
-  readonly certPem: string
-  readonly keyPem: string
-}
 
 export interface LeafSubject {
   readonly commonName: string
@@ -70,9 +66,9 @@ export const contentOf = (certPem: string): asn1.TBSCertificate =>
   asn1.decodeDer(new X509Certificate(certPem).raw, asn1.Certificate).tbsCertificate
 
 /** A cluster's CA signs several certificates while the cluster starts, so it is parsed only once. */
-const issuerOf = memoizeByObject((authority: CertificateAndKey) => contentOf(authority.certPem))
+const issuerOf = memoizeByObject((authority: KeyPair) => contentOf(authority.certPem))
 
-export function makeAuthority(period: ValidityPeriod): CertificateAndKey {
+export function makeAuthority(period: ValidityPeriod): KeyPair {
   const keyPem = generateKey()
   const key = createPrivateKey(keyPem)
   const subject = nameOf('kubernetes', [])
@@ -82,11 +78,11 @@ export function makeAuthority(period: ValidityPeriod): CertificateAndKey {
 }
 
 export function makeLeaf(
-  authority: CertificateAndKey,
+  authority: KeyPair,
   { commonName, organizations, hosts }: LeafSubject,
   period: ValidityPeriod,
   keyPem = generateKey()
-): CertificateAndKey {
+): KeyPair {
   const key = createPrivateKey(keyPem)
   const content = {
     issuer: issuerOf(authority),
@@ -102,7 +98,7 @@ export function makeLeaf(
   return { certPem: signCertificate(content, createPrivateKey(authority.keyPem)), keyPem: pkcs8Of(key) }
 }
 
-export function selfSigned(hosts: readonly string[]): CertificateAndKey {
+export function selfSigned(hosts: readonly string[]): KeyPair {
   const period = validityPeriodOf(Date.now() - selfSignedValidityMs, Date.now() + selfSignedValidityMs)
   return makeLeaf(makeAuthority(period), { commonName: hosts[0] ?? '', organizations: [], hosts }, period)
 }
