@@ -30,6 +30,7 @@ const commonJs: readonly Library[] = [
   { name: 'piscina', file: 'libraries/commonjs/piscina.js' },
   { name: 'yaml', file: 'libraries/commonjs/yaml.js', isLazy: true },
   { name: 're2js', file: 'libraries/commonjs/re2js.js', isLazy: true },
+  { name: 'protobufjs/light.js', file: 'libraries/commonjs/protobufjs.js', isLazy: true },
   { name: 'acorn', file: 'libraries/commonjs/acorn.js', isLazy: true },
   { name: 'sucrase', file: 'libraries/commonjs/sucrase.js', isLazy: true },
   { name: asn1Module, file: 'libraries/commonjs/asn1.js', isLazy: true },
@@ -125,10 +126,11 @@ const withoutUnusedCommands: Plugin = {
   }
 }
 
-/** Returns the named exports of a library. */
+/** Returns the named exports of a library. Node finds none in some CommonJS modules, which then have only a default. */
 async function exportNamesOf(library: string): Promise<readonly string[]> {
   const exported = library === asn1Module ? asn1 : await import(library)
-  return Object.keys(exported).filter(key => !['default', 'module.exports', '__esModule'].includes(key))
+  const names = Object.keys(exported).filter(key => !['default', 'module.exports', '__esModule'].includes(key))
+  return names.length > 0 ? names : Object.keys(exported.default)
 }
 
 /** Writes the library bundles below `outdir`. Returns their metafiles, from which the licenses are collected. */

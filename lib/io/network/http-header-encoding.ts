@@ -1,5 +1,5 @@
-// Converts header values between the Unicode strings that actors use and the strings of Node's HTTP/1.1, which have one
-// character per byte.
+// Converts header values between the Unicode strings that actors use and the strings of Node's HTTP modules, which have
+// one character per byte.
 
 import type { IncomingMessage } from 'node:http'
 import { getOwn, setOwn } from '../../runtime/std/index.js'
@@ -8,27 +8,40 @@ import type { HeaderFields, OutgoingHeaders } from '../sockets/index.js'
 const decodeValue = (value: string): string =>
   /[\x80-\xff]/.test(value) ? Buffer.from(value, 'latin1').toString() : value
 
-/** `decode` converts the raw bytes of a value to text. */
+/** `decode` converts the raw bytes of a value to text. The pseudo-headers of HTTP/2 are left out. */
 export function readHeaderFields(
-  message: IncomingMessage,
+  message: Pick<IncomingMessage, 'headers' | 'rawHeaders'>,
   decode: (bytes: string) => string = decodeValue
 ): HeaderFields {
   const headers: Record<string, string> = {}
   let count = 0
   for (const name in message.headers) {
     const value = message.headers[name]
-    if (value !== undefined) setOwn(headers, name, decode(Array.isArray(value) ? value.join(', ') : value))
     count++
+    if (value === undefined || name.startsWith(':')) continue
+    setOwn(headers, name, decode(Array.isArray(value) ? value.join(', ') : value))
   }
   if (2 * count === message.rawHeaders.length) return { headers }
   const repeated: Record<string, readonly string[]> = {}
-  for (const [name, lines = []] of Object.entries(message.headersDistinct)) {
+  for (const [name, lines] of groupByName(message.rawHeaders)) {
     const values = lines.map(decode)
     // Node keeps only the first value of a single-value header, and joins all cookie headers into one.
     if (values.length > 1 && name !== 'cookie' && Object.hasOwn(headers, name) && getOwn(headers, name) !== values[0])
       setOwn(repeated, name, values)
   }
   return { headers, repeated }
+}
+
+/** `rawHeaders` alternates names and values. */
+function groupByName(rawHeaders: readonly string[]): Map<string, string[]> {
+  const groups = new Map<string, string[]>()
+  for (let index = 0; index < rawHeaders.length; index += 2) {
+    const name = (rawHeaders[index] as string).toLowerCase()
+    const values = groups.get(name) ?? []
+    values.push(rawHeaders[index + 1] as string)
+    groups.set(name, values)
+  }
+  return groups
 }
 
 /**

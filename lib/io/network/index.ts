@@ -49,5 +49,6 @@ export {
   socketError
 } from './network.js'
 export { asNewConnection } from './new-tls-socket.js'
+export { reuseCloseError } from './reuse-error-for-closed-streams.js'
 export { normalizeCertificateError, tlsOptionsFor } from './tls-trust.js'
 export { verifyPeerChain } from './verify-certificate-chain.js'

@@ -1,12 +1,13 @@
-// Encodes and decodes protobuf messages as plain objects, using the field numbers and types in a descriptor.
+// Encodes and decodes protobuf messages as plain objects, with protobufjs and the fields in a descriptor.
 //
 // Fields use their JSON names, such as `rangeEnd`. An absent scalar decodes to its proto3 default, an absent message to
 // `undefined`, and an absent repeated field to an empty array. Unknown fields are skipped. A `uint64` is a bigint, and
 // an `int64` is a number, which is rounded beyond 53 bits. Enums are numbers.
 
-import { assert } from '../std/index.js'
-import { ProtobufReader, WireFormatError } from './reader.js'
-import { ProtobufWriter } from './writer.js'
+import type { IField, Long, Root, Type } from 'protobufjs/light.js'
+import protobuf from 'protobufjs/light.js'
+import { getOwn } from '../std/index.js'
+import { longToBigint, longToNumber, readProtobuf, toLong, toWellFormed, writeProtobuf } from './wire.js'
 
 export type WireType =
   | 'int32'
@@ -45,7 +46,7 @@ export interface ProtobufDescriptor {
   readonly methods: Readonly<Record<string, MethodDescriptor>>
 }
 
-export const parseDescriptor = (json: Uint8Array): ProtobufDescriptor => JSON.parse(decoder.decode(json))
+export const parseDescriptor = (json: Uint8Array): ProtobufDescriptor => JSON.parse(new TextDecoder().decode(json))
 
 export interface CodecOptions {
   /** Returns whether a `bytes` field is a key. Keys are represented as strings with one character per byte. */
@@ -57,247 +58,151 @@ export interface CodecOptions {
   readonly emptyKey?: (message: string, field: string) => string
 }
 
-interface Field {
-  readonly number: number
-  readonly name: string
-  readonly type: WireType | 'key'
-  readonly repeated: boolean
-  readonly explicit: boolean
-  readonly wire: number
-  readonly tag: number
-  readonly packable: boolean
-  readonly whenEmpty: string
-  message: Message | undefined
-}
-
-interface Message {
-  readonly name: string
-  readonly fields: readonly Field[]
-  readonly byNumber: readonly (Field | undefined)[]
-  readonly defaults: Readonly<Record<string, unknown>>
-}
-
 type Values = Record<string, unknown>
 
-const depthMax = 64
-const emptyBytes = new Uint8Array(0)
-const emptyList: unknown = Object.freeze([])
-const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+const decodingDepthMax = 64
+/** An OpenAPI document takes several messages for each level of a CRD's schema. */
+const encodingDepthMax = 4096
+const charactersPerCall = 4096
+const emptyList = Object.freeze([])
+const defaults: Readonly<Record<WireType, unknown>> = {
+  int32: 0,
+  int64: 0,
+  uint32: 0,
+  uint64: 0n,
+  bool: false,
+  double: 0,
+  string: '',
+  bytes: new Uint8Array(0),
+  enum: 0,
+  message: undefined
+}
 
 export class ProtobufCodec {
-  readonly #messages: ReadonlyMap<string, Message>
-  readonly #writer = new ProtobufWriter()
+  readonly #messages: ProtobufDescriptor['messages']
+  readonly #options: CodecOptions
+  #root: Root | undefined
 
   constructor({ messages }: Pick<ProtobufDescriptor, 'messages'>, options: CodecOptions) {
-    const all = new Map(Object.entries(messages).map(([name, fields]) => [name, compileMessage(name, fields, options)]))
-    for (const [name, fields] of Object.entries(messages)) {
-      fields.forEach(([, , type, , inner], index) => {
-        if (type !== 'message') return
-        const field = all.get(name)?.fields[index] as Field
-        field.message = all.get(inner ?? '')
-        assert(field.message !== undefined, 'a field has a message that is not described', { name, inner })
-      })
-    }
-    this.#messages = all
+    this.#messages = messages
+    this.#options = options
   }
 
   /** Throws a `WireFormatError` if the bytes are not a valid message of this type. */
   decode<T>(name: string, bytes: Uint8Array): T {
-    return decodeMessage(new ProtobufReader(bytes), this.#message(name), bytes.length, 0) as T
+    const type = this.#type(name)
+    return readProtobuf(bytes, reader => {
+      reader.discardUnknown = false
+      return this.#fromLibrary(name, type.decode(reader) as object as Values, this.#options.emptyKey) as T
+    })
   }
 
   /** Encodes a message, leaving `reserve` bytes at the start for the caller to fill. */
   encode(name: string, message: object, reserve = 0): Uint8Array {
-    try {
-      encodeMessage(this.#writer, this.#message(name), message as Values)
-      return this.#writer.take(reserve)
-    } catch (error) {
-      this.#writer.reset()
-      throw error
-    }
+    const type = this.#type(name)
+    return writeProtobuf(writer => type.encode(this.#toLibrary(name, message as Values), writer), reserve)
   }
 
-  #message(name: string): Message {
-    const message = this.#messages.get(name)
-    if (message === undefined) throw new Error(`no message is called ${name}`)
-    return message
+  #type(name: string): Type {
+    this.#root ??= createRoot(this.#messages)
+    const type = this.#root.get(typeNameOf(name))
+    if (type === null) throw new Error(`no message is called ${name}`)
+    return type as Type
+  }
+
+  #fromLibrary(message: string, decoded: Values, emptyKey?: CodecOptions['emptyKey']): Values {
+    const fields = this.#messages[message] as readonly WireField[]
+    rejectWrongWireTypes(fields, decoded.$unknowns as Uint8Array[] | undefined)
+    const values: Values = {}
+    for (const field of fields) {
+      const [number, name, , repeated] = field
+      const value = getOwn(decoded, fieldNameOf(number))
+      if (value === undefined) values[name] = this.#defaultOf(field)
+      else if (repeated === 1) values[name] = (value as unknown[]).map(item => this.#valueFromLibrary(field, item))
+      else values[name] = this.#valueFromLibrary(field, value)
+      if (value !== undefined && values[name] === '') values[name] = emptyKey?.(message, name) ?? ''
+    }
+    return values
+  }
+
+  #defaultOf([, name, type, repeated]: WireField): unknown {
+    if (repeated === 1) return emptyList
+    if (repeated === 'one of') return undefined
+    return type === 'bytes' && this.#options.isKey(name) ? '' : defaults[type]
+  }
+
+  #valueFromLibrary([, name, type, , inner]: WireField, value: unknown): unknown {
+    if (type === 'message') return this.#fromLibrary(inner as string, value as Values)
+    if (type === 'int64') return longToNumber(value as Long)
+    if (type === 'uint64') return longToBigint(value as Long)
+    return type === 'bytes' && this.#options.isKey(name) ? keyOf(value as Uint8Array) : value
+  }
+
+  #toLibrary(message: string, values: Values): Values {
+    const converted: Values = {}
+    for (const field of this.#messages[message] as readonly WireField[]) {
+      const [number, name, type, repeated] = field
+      const value = values[name]
+      if (value === undefined || (repeated === 0 && isDefault(value, type))) continue
+      const convert = (item: unknown): unknown => this.#valueToLibrary(field, item)
+      converted[fieldNameOf(number)] = repeated === 1 ? (value as unknown[]).map(convert) : convert(value)
+    }
+    return converted
+  }
+
+  #valueToLibrary([, name, type, , inner]: WireField, value: unknown): unknown {
+    if (type === 'message') return this.#toLibrary(inner as string, value as Values)
+    if (type === 'int64' || type === 'uint64') return toLong(value as number | bigint)
+    if (type === 'string') return toWellFormed(value as string)
+    return type === 'bytes' && this.#options.isKey(name) ? bytesOfKey(value as string) : value
   }
 }
 
-function compileMessage(name: string, fields: readonly WireField[], { isKey, emptyKey }: CodecOptions): Message {
-  const compiledFields = fields.map(([number, field, type, repeated]): Field => {
-    const wire = type === 'double' ? 1 : type === 'string' || type === 'bytes' || type === 'message' ? 2 : 0
-    const packable = repeated === 1 && wire !== 2
-    const fieldType = type === 'bytes' && isKey(field) ? 'key' : type
-    const tag = number * 8 + (packable ? 2 : wire)
-    const whenEmpty = emptyKey?.(name, field) ?? ''
-    return {
-      number,
-      name: field,
-      type: fieldType,
-      repeated: repeated === 1,
-      explicit: repeated === 'one of',
-      wire,
-      tag,
-      packable,
-      whenEmpty,
-      message: undefined
-    }
+/**
+ * Declares the messages to protobufjs. It restricts names, so each field is named by its number. Edition 2023 is like
+ * proto3, except that it tells an empty field from an absent one.
+ */
+function createRoot(messages: ProtobufDescriptor['messages']): Root {
+  protobuf.Reader.recursionLimit = decodingDepthMax
+  protobuf.util.recursionLimit = encodingDepthMax
+  const types = Object.entries(messages).map(([name, fields]) => {
+    const declared = Object.fromEntries(fields.map(field => [fieldNameOf(field[0]), declareField(field)]))
+    return [typeNameOf(name), { edition: '2023', fields: declared }]
   })
-  const byNumber: (Field | undefined)[] = []
-  for (const field of compiledFields) byNumber[field.number] = field
-  const defaults: Values = {}
-  for (const field of compiledFields)
-    defaults[field.name] = field.repeated ? emptyList : field.explicit ? undefined : defaultOf(field.type)
-  return { name, fields: compiledFields, byNumber, defaults }
+  return protobuf.Root.fromJSON({ nested: Object.fromEntries(types) })
 }
 
-function defaultOf(type: Field['type']): unknown {
-  switch (type) {
-    case 'message':
-      return undefined
-    case 'bytes':
-      return emptyBytes
-    case 'string':
-    case 'key':
-      return ''
-    case 'bool':
-      return false
-    case 'uint64':
-      return 0n
-    default:
-      return 0
+function declareField([id, , type, repeated, inner]: WireField): IField {
+  const scalar = type === 'enum' ? 'int32' : type
+  return { id, type: inner === undefined ? scalar : typeNameOf(inner), ...(repeated === 1 && { rule: 'repeated' }) }
+}
+
+const fieldNameOf = (number: number): string => `f${number}`
+const typeNameOf = (message: string): string => message.replace(/\W/g, '_')
+
+/** protobufjs treats a field with the wrong wire type as unknown, whereas etcd and Kubernetes reject the message. */
+function rejectWrongWireTypes(fields: readonly WireField[], unknownFields: readonly Uint8Array[] = emptyList): void {
+  for (const bytes of unknownFields) {
+    const tag = new protobuf.Reader(bytes).uint32()
+    const field = fields.find(([number]) => number === tag >>> 3)
+    if (field !== undefined) throw new Error(`wire type ${tag & 7} in field ${field[1]}`)
   }
 }
 
-function decodeMessage(reader: ProtobufReader, message: Message, end: number, depth: number): Values {
-  if (depth > depthMax) throw new WireFormatError('it is nested too deeply')
-  const values: Values = { ...message.defaults }
-  const outerEnd = reader.end
-  reader.end = end
-  while (reader.offset < end) {
-    const tag = reader.uint32()
-    const wire = tag & 7
-    const field = message.byNumber[tag >>> 3]
-    if (field === undefined) reader.skip(wire)
-    else if (field.repeated) decodeItems(reader, field, wire, values, depth)
-    else if (wire !== field.wire) throw new WireFormatError(`wire type ${wire} in field ${field.name}`)
-    else values[field.name] = decodeValue(reader, field, depth)
-  }
-  reader.end = outerEnd
-  return values
-}
-
-function decodeItems(reader: ProtobufReader, field: Field, wire: number, values: Values, depth: number): void {
-  let items = values[field.name] as unknown[]
-  if (items === emptyList) {
-    items = []
-    values[field.name] = items
-  }
-  if (wire === field.wire) {
-    items.push(decodeValue(reader, field, depth))
-    return
-  }
-  if (!field.packable || wire !== 2) throw new WireFormatError(`wire type ${wire} in field ${field.name}`)
-  const end = reader.readDelimitedEnd()
-  while (reader.offset < end) items.push(decodeValue(reader, field, depth))
-}
-
-function decodeValue(reader: ProtobufReader, field: Field, depth: number): unknown {
-  switch (field.type) {
-    case 'int64':
-      return reader.int64()
-    case 'bool':
-      return reader.int64() !== 0
-    case 'int32':
-    case 'enum':
-      return reader.int64() | 0
-    case 'uint32':
-      return reader.int64() >>> 0
-    case 'uint64':
-      return reader.uint64()
-    case 'double':
-      return reader.double()
-    default:
-      return decodeDelimited(reader, field, depth)
-  }
-}
-
-function decodeDelimited(reader: ProtobufReader, field: Field, depth: number): unknown {
-  const end = reader.readDelimitedEnd()
-  if (field.type === 'message') return decodeMessage(reader, field.message as Message, end, depth + 1)
-  const { bytes, offset } = reader
-  reader.offset = end
-  if (field.type === 'key')
-    return offset === end && depth === 0 ? field.whenEmpty : decodeBinaryString(bytes, offset, end)
-  if (field.type === 'bytes') return bytes.subarray(offset, end)
-  try {
-    return decoder.decode(bytes.subarray(offset, end))
-  } catch {
-    throw new WireFormatError(`the string ${field.name} is not UTF-8`)
-  }
-}
-
-const charactersPerCall = 4096
-
-function decodeBinaryString(bytes: Uint8Array, start: number, end: number): string {
-  let text = ''
-  for (let at = start; at < end; at += charactersPerCall) {
-    text += String.fromCharCode.apply(
-      null,
-      bytes.subarray(at, Math.min(end, at + charactersPerCall)) as unknown as number[]
-    )
-  }
-  return text
-}
-
-/** Encodes the fields in reverse order, because the writer fills its buffer from the end. */
-function encodeMessage(writer: ProtobufWriter, { fields }: Message, values: Values): void {
-  for (let i = fields.length - 1; i >= 0; i--) {
-    const field = fields[i] as Field
-    const value = values[field.name]
-    if (value === undefined) continue
-    if (field.repeated) encodeItems(writer, field, value as readonly unknown[])
-    else if (!isDefault(value, field) || field.explicit) encodeField(writer, field, value)
-  }
-}
-
-function isDefault(value: unknown, { type }: Field): boolean {
-  if (type === 'bytes') return (value as Uint8Array).length === 0
+function isDefault(value: unknown, type: WireType): boolean {
+  if (type === 'bytes') return (value as Uint8Array | string).length === 0
   return value === 0 || value === '' || value === false || value === 0n
 }
 
-function encodeItems(writer: ProtobufWriter, field: Field, items: readonly unknown[]): void {
-  if (items.length === 0) return
-  const before = writer.length
-  for (let i = items.length - 1; i >= 0; i--) {
-    if (field.packable) encodeValue(writer, field, items[i])
-    else encodeField(writer, field, items[i])
-  }
-  if (!field.packable) return
-  writer.varint(writer.length - before)
-  writer.varint(field.tag)
+function keyOf(bytes: Uint8Array): string {
+  let key = ''
+  for (let at = 0; at < bytes.length; at += charactersPerCall)
+    key += Reflect.apply(String.fromCharCode, null, bytes.subarray(at, at + charactersPerCall))
+  return key
 }
 
-function encodeField(writer: ProtobufWriter, field: Field, value: unknown): void {
-  if (field.wire === 2) {
-    const before = writer.length
-    encodeDelimited(writer, field, value)
-    writer.varint(writer.length - before)
-  } else encodeValue(writer, field, value)
-  writer.varint(field.tag)
-}
-
-function encodeDelimited(writer: ProtobufWriter, { type, message }: Field, value: unknown): void {
-  if (type === 'message') encodeMessage(writer, message as Message, value as Values)
-  else if (type === 'key') writer.binary(value as string)
-  else if (type === 'bytes') writer.raw(value as Uint8Array)
-  else writer.text(value as string)
-}
-
-function encodeValue(writer: ProtobufWriter, { type }: Field, value: unknown): void {
-  if (type === 'bool') writer.varint(value === true ? 1 : 0)
-  else if (type === 'double') writer.double(value as number)
-  else if (typeof value === 'bigint') writer.bigint(value)
-  else writer.varint(value as number)
+function bytesOfKey(key: string): Uint8Array {
+  const bytes = new Uint8Array(key.length)
+  for (let index = 0; index < key.length; index++) bytes[index] = key.charCodeAt(index)
+  return bytes
 }

@@ -1,4 +1,4 @@
-// Converts between proto3 messages and plain objects, using a descriptor that is generated at build time.
+// Converts between proto3 messages and plain objects, with protobufjs.
 
 export {
   type MethodDescriptor,
@@ -8,5 +8,13 @@ export {
   type WireField,
   type WireType
 } from './codec.js'
-export { ProtobufReader, WireFormatError } from './reader.js'
-export { ProtobufWriter } from './writer.js'
+export {
+  longToNumber,
+  type ProtobufReader,
+  type ProtobufWriter,
+  readProtobuf,
+  toLong,
+  toWellFormed,
+  WireFormatError,
+  writeProtobuf
+} from './wire.js'

@@ -100,7 +100,7 @@ const nodeImplementations: Record<string, Folder> = {
     'http',
     'network sockets namespace/node',
     ['ws'],
-    'multi-buffer-byte-sequence large-body-limiter idle-gc exchange decline-upgrade http2 streams'
+    'response-body large-body-limiter idle-gc exchange decline-upgrade http2 streams'
   ),
   ...nodePort('grpc', 'network'),
   'lib/io/grpc/client': { imports: [...base, 'lib/io/grpc'], node: true },
@@ -127,7 +127,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/runtime/trace': { imports: ['lib/runtime/std'] },
   'lib/runtime/actor': { imports: ['lib/runtime/std'], types: ['lib/runtime/trace'] },
   'lib/runtime/supervisor': { imports: base },
-  'lib/runtime/protobuf': { imports: ['lib/runtime/std'] },
+  'lib/runtime/protobuf': { imports: ['lib/runtime/std'], packages: ['protobufjs'] },
   'lib/runtime/sim': { imports: [...base, 'lib/runtime/trace'] },
   'lib/runtime/threads': {
     imports: [...base, 'lib/runtime/trace'],

@@ -4,8 +4,8 @@
 // See https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md.
 
 import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2'
+import { reuseCloseError } from '../../network/index.js'
 import { bufferedMessageBytesMax, FrameReader, grpcCodes } from '../index.js'
-import { setSharedCloseError } from './reuse-error-for-closed-streams.js'
 
 export interface CallEvents {
   /** Called for each complete message. */
@@ -49,10 +49,8 @@ export class ServerCall {
     this.#events = events
     this.#reader = new FrameReader(messageBytesMax)
     stream.on('error', () => undefined) // The `close` event follows and handles the failure.
-    stream.on('close', () => {
-      setSharedCloseError(stream)
-      this.#handleClose()
-    })
+    stream.on('close', () => this.#handleClose())
+    reuseCloseError(stream)
   }
 
   /** Starts reading the request and emitting events. */

@@ -3,8 +3,8 @@
 // It limits the connections, the streams per connection, the total calls and the handshake time. Invalid HTTP/2 closes
 // only the offending connection.
 //
-// It uses node:http2 directly, which costs 51 µs of CPU time per call. The grpc-js server costs 88 µs
-// (docs/reference/etcd.md).
+// It uses node:http2 directly, because the server of grpc-js cannot reset the stream of a client that does not read,
+// and cannot raise the limit on resets (docs/reference/etcd.md).
 
 import { constants as tlsConstants } from 'node:crypto'
 import {

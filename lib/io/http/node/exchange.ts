@@ -10,7 +10,7 @@ import type { OutgoingHeaders as Head } from '../../sockets/index.js'
 import type { HttpRequest } from '../index.js'
 import type { IdleGc } from './idle-gc.js'
 import type { BodyQueue, QueuedBody } from './large-body-limiter.js'
-import { type BodyBytes, ChunkedBytes, socketWriteBytesMax } from './multi-buffer-byte-sequence.js'
+import { byteLengthOf, type ResponseBody, sendBody } from './response-body.js'
 
 export interface ExchangeEvents {
   /** Resets the connection. Returns false if the connection no longer exists. */
@@ -31,6 +31,9 @@ export interface BodyBudget {
   readonly queue?: BodyQueue
   readonly idleGc?: IdleGc
 }
+
+/** Size limit for a request's header fields, including the path, as in Go's server. */
+export const headBytesMax = 1 << 20
 
 /** A body above this size counts as large. This is half the initial window of an HTTP/2 stream. */
 export const largeBodyBytes = 64 << 10
@@ -77,7 +80,7 @@ export abstract class Exchange implements QueuedBody {
     this.#events = events
   }
 
-  abstract respond(status: number, headers: Head, body: BodyBytes): void
+  abstract respond(status: number, headers: Head, body: ResponseBody): void
   abstract begin(status: number, headers: Head): void
   /** Returns false if the data had to be buffered because the client is not ready for it. */
   abstract write(bytes: Uint8Array): boolean
@@ -220,26 +223,11 @@ export class Http1Exchange extends Exchange {
     return this.#response.writableLength
   }
 
-  respond(status: number, headers: Head, body: BodyBytes): void {
+  respond(status: number, headers: Head, body: ResponseBody): void {
+    const length = byteLengthOf(body)
     // Omit Content-Length from a response that cannot have a body. There it would be read as the size of the resource.
-    const isBodiless = status === 204 || status === 304 || (this.metadata.method === 'HEAD' && body.length === 0)
-    if (!this.#writeHead(status, headers, isBodiless ? undefined : body.length)) return
-    if (body instanceof ChunkedBytes) this.#sendFrom(body, 0)
-    else this.#response.end(body)
-  }
-
-  /** Sends the body in batches, each after the previous one has been flushed. */
-  #sendFrom(body: ChunkedBytes, from: number): void {
-    const response = this.#response
-    const to = Math.min(from + socketWriteBytesMax, body.length)
-    const chunks: Uint8Array[] = []
-    body.visit(from, to, chunk => void chunks.push(chunk))
-    const last = chunks.pop() ?? new Uint8Array(0)
-    response.cork()
-    for (const chunk of chunks) response.write(chunk)
-    if (to === body.length) response.end(last)
-    else response.write(last, error => void (error ?? this.#sendFrom(body, to)))
-    response.uncork()
+    const isBodiless = status === 204 || status === 304 || (this.metadata.method === 'HEAD' && length === 0)
+    if (this.#writeHead(status, headers, isBodiless ? undefined : length)) sendBody(this.#response, body)
   }
 
   begin(status: number, headers: Head): void {

@@ -18,9 +18,10 @@ import {
 import type { HttpListenOptions, HttpRequest } from '../index.js'
 import { ConnectionLimiter, clientKeyOf } from './connection-limiter.js'
 import { upgradeAwareRequestClass } from './decline-upgrade.js'
-import { type BodyBudget, type Exchange, type ExchangeEvents, Http1Exchange } from './exchange.js'
+import { type BodyBudget, type Exchange, type ExchangeEvents, Http1Exchange, headBytesMax } from './exchange.js'
 import { isIssuedBy } from './find-issuing-ca.js'
-import { Http2Connection, type Http2Host } from './http2/connection.js'
+import { Http2Connection } from './http2/connection.js'
+import { Http2Exchange } from './http2/exchange.js'
 import { IdleGc } from './idle-gc.js'
 import { keepReadingRequest } from './keep-reading-request.js'
 import { BodyQueue } from './large-body-limiter.js'
@@ -46,8 +47,6 @@ const tlsConstants = constants as typeof constants & { readonly SSL_OP_NO_RENEGO
 
 const handshakeTimeoutMs = 10_000
 const headTimeoutMs = 32_000 // kube-apiserver uses the same timeout.
-/** Size limit for a request's header fields, including the path, as in Go's server. */
-const headBytesMax = 1 << 20
 /** How long a client that is still sending has to read the error response. */
 const lingerMs = 1000
 const bodyTimeoutMs = 60_000
@@ -190,26 +189,18 @@ export class HttpListener {
   }
 
   #serveHttp2(socket: TLSSocket): void {
-    const { nextExchangeId } = this.#events
     const peer = this.#peer(socket)
-    const bodies = (): BodyBudget => this.#bodyBudgetOf(socket)
-    const host: Http2Host = {
-      headBytesMax,
-      bodyBytesMax: this.#options.bodyBytesMax,
-      get bodies() {
-        return bodies()
-      },
-      nextExchangeId,
-      onExchangeStarted: exchange => {
-        peer.exchanges++
-        this.#trackExchange(exchange, socket)
-      }
-    }
-    const connection = new Http2Connection(socket, host, peer.events)
+    const connection = new Http2Connection(socket, (stream, metadata) => {
+      peer.exchanges++
+      const id = this.#events.nextExchangeId()
+      const bodies = this.#bodyBudgetOf(socket)
+      const exchange = new Http2Exchange(id, stream, metadata, this.#options.bodyBytesMax, bodies, peer.events)
+      this.#trackExchange(exchange, socket)
+    })
     this.#http2Connections.set(connection, clientKeyOf(socket))
     socket.on('close', () => this.#http2Connections.delete(connection))
     socket.setTimeout(idleTimeoutMs, () => {
-      if (connection.isIdle) connection.close()
+      if (peer.exchanges === 0) connection.close()
     })
   }
 

@@ -1,5 +1,4 @@
-// Implements the HTTP port, with node:http for HTTP/1.1 and our own implementation of HTTP/2. Its guarantees are
-// described in lib/io/http/protocol.ts.
+// Implements the HTTP port with node:http and node:http2. Its guarantees are described in lib/io/http/protocol.ts.
 
 import {
   type Actor,
@@ -24,7 +23,6 @@ import {
 import type { Exchange } from './exchange.js'
 import { GzippedBody } from './gzipped-body.js'
 import { HttpListener, type HttpListenerEvents } from './listener.js'
-import { bytesOf } from './multi-buffer-byte-sequence.js'
 import { createStreamHandlers } from './streams/upgrade-and-relay-handlers.js'
 
 /** Socket events, which the port sends to itself as messages. */
@@ -172,7 +170,7 @@ function respond(state: State, response: HttpResponse): Exchange | undefined {
   const exchange = removeExchange(state, id)
   if (exchange === undefined) return undefined
   exchange.responded = true
-  if (encoding === undefined) exchange.respond(status, headers, bytesOf(body))
+  if (encoding === undefined) exchange.respond(status, headers, body)
   else {
     startResponse(exchange, response)
     for (const chunk of body instanceof Uint8Array ? [body] : body) exchange.writer.write(chunk)

@@ -1,5 +1,5 @@
-// Compares the codec with protobufjs, which reads the same proto files. Random messages of etcd's API must round-trip
-// through both, and malformed input must be rejected.
+// Compares the codec with proto-loader, which reads etcd's proto files itself. Random messages of etcd's API must
+// round-trip through both, and malformed input must be rejected.
 
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -142,7 +142,7 @@ t.test('known messages encode to and decode from the expected bytes', async t =>
 t.test('malformed input is rejected and does not affect later calls', async t => {
   const malformed = ['0a', '0a05', '0a0561', '08', '0801', '18ff', '18ffffffffffffffffffffff', '0b', 'ff', '1a0100']
   for (const hex of malformed)
-    t.throws(() => codec.decode('etcdserverpb.PutRequest', Buffer.from(hex, 'hex')), { name: 'WireFault' }, hex)
+    t.throws(() => codec.decode('etcdserverpb.PutRequest', Buffer.from(hex, 'hex')), { name: 'WireFormatError' }, hex)
   let nested = Buffer.alloc(0)
   for (let i = 0; i < 100; i++) {
     const length = Buffer.from(
@@ -153,7 +153,7 @@ t.test('malformed input is rejected and does not affect later calls', async t =>
   }
   t.throws(
     () => codec.decode('etcdserverpb.TxnRequest', nested),
-    { name: 'WireFault' },
+    { name: 'WireFormatError' },
     'excessive nesting is rejected'
   )
   fc.assert(

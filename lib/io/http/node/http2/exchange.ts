@@ -1,186 +1,120 @@
-// Represents one HTTP/2 stream, which carries a request and its response. It buffers response data that the client
-// cannot accept yet.
+// Represents one HTTP/2 stream, which carries a request and its response.
 
+import { constants, type ServerHttp2Stream } from 'node:http2'
+import { encodeHeaders, reuseCloseError } from '../../../network/index.js'
 import type { OutgoingHeaders as Head } from '../../../sockets/index.js'
-import { type BodyBudget, Exchange, type ExchangeEvents, type RequestMetadata } from '../exchange.js'
-import type { BodyBytes } from '../multi-buffer-byte-sequence.js'
-import { errorCodes } from './frames.js'
+import { type BodyBudget, Exchange, type ExchangeEvents, onceDrained, type RequestMetadata } from '../exchange.js'
+import { byteLengthOf, type ResponseBody, sendBody } from '../response-body.js'
 
-/** The operations that a stream needs from its connection. */
-export interface StreamTransport {
-  sendHead(exchange: Http2Exchange, status: number, headers: Head, endsStream: boolean): void
-  /**
-   * Sends as many bytes as flow control allows, and returns their number. `isLast` means that these bytes end the
-   * response.
-   */
-  send(exchange: Http2Exchange, bytes: BodyBytes, isLast: boolean): number
-  /** Registers a stream that still has data to send. */
-  markBlocked(exchange: Http2Exchange): void
-  /** Increases the stream's receive window by the bytes received since the last update. */
-  sendWindowUpdate(exchange: Http2Exchange): void
-  /** Ends the stream. If `code` is set, the stream is reset with that error code. */
-  closeStream(exchange: Http2Exchange, code: number | undefined): void
-}
-
-const bodilessStatuses: ReadonlySet<number> = new Set([204, 205, 304])
+/** HTTP/2 forbids these headers (RFC 9113, 8.2.2). */
+const hopByHopHeaders = ['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade']
+/** How much of a request body is still accepted after the response has been sent. */
+const unreadBytesMax = 1 << 26
 /** A body chunk below this size is copied, because it would otherwise keep the whole read buffer alive. */
 const copiedBytesMax = 4096
-const emptyBytes = new Uint8Array(0)
+/** The largest burst that does not count as buffered, if the client's window has room for it. */
+const burstBytesMax = 1 << 22
+/** A stream that is destroyed with an error is reset with INTERNAL_ERROR. `close` would first end it normally. */
+const abortError = new Error('the response was aborted')
 
 export class Http2Exchange extends Exchange {
-  readonly streamId: number
-  /** The number of bytes that the client can still accept. */
-  sendWindowBytes: number
-  /**
-   * The number of bytes that we can still accept. `pendingWindowUpdateBytes` counts the received bytes that no
-   * WINDOW_UPDATE has credited back yet.
-   */
-  receiveWindowBytes: number
-  pendingWindowUpdateBytes = 0
-  /** The body bytes received so far, including discarded ones. */
-  bodyBytes = 0
-  /** True once the client has sent END_STREAM. */
-  hasRequestEnded = false
-  /** The size of the header fields, if they are large. */
-  largeHeadBytes = 0
-  readonly #transport: StreamTransport
-  readonly #contentLength: number // The request's Content-Length, or NaN if it has none.
-  #sendQueue: BodyBytes[] = []
-  #queuedBytes = 0
-  #headersSent = false
-  #allowsBody = false
-  #isEnding = false
-  #drainCallbacks: (() => void)[] | undefined
+  readonly #stream: ServerHttp2Stream
+  #unreadBytes = 0
 
   constructor(
     id: number,
-    streamId: number,
+    stream: ServerHttp2Stream,
     metadata: RequestMetadata,
-    transport: StreamTransport,
-    windows: { readonly sendBytes: number; readonly receiveBytes: number },
-    bodyMax: number,
+    bodyBytesMax: number,
     budget: BodyBudget,
     events: ExchangeEvents
   ) {
-    super(id, metadata, bodyMax, budget, events)
-    this.streamId = streamId
-    this.#transport = transport
-    this.sendWindowBytes = windows.sendBytes
-    this.receiveWindowBytes = windows.receiveBytes
-    const contentLength = metadata.headers['content-length']
-    this.#contentLength = contentLength === undefined ? Number.NaN : Number(contentLength)
-    this.checkContentLength(contentLength)
+    super(id, metadata, bodyBytesMax, budget, events)
+    this.#stream = stream
+    stream.on('close', () => this.handleClose())
+    reuseCloseError(stream)
+    if (stream.endAfterHeaders) this.completeRequest()
+    else this.#readBody()
   }
 
   get bufferedBytes(): number {
-    return this.#queuedBytes
+    const windowBytes = this.#stream.session?.remoteSettings.initialWindowSize ?? 0
+    return Math.max(0, this.#stream.writableLength - Math.min(windowBytes, burstBytesMax))
   }
 
-  // The methods below receive the request.
-
-  /** Returns false if the length of the body does not match Content-Length. */
-  receiveData(bytes: Uint8Array, isLast: boolean): boolean {
-    this.bodyBytes += bytes.length
-    if (this.bodyBytes > this.#contentLength || (isLast && this.bodyBytes < this.#contentLength)) return false
-    if (bytes.length > 0 && !this.closed)
-      this.appendChunk(isLast || bytes.length >= copiedBytesMax ? bytes : Buffer.from(bytes))
-    if (isLast) {
-      this.hasRequestEnded = true
-      this.completeRequest()
-    }
-    return true
-  }
-
-  /** Releases the buffers after either side has ended the stream. */
-  dispose(): void {
-    this.#sendQueue = []
-    this.#queuedBytes = 0
-    this.handleClose()
-    this.#notifyDrained()
-  }
-
-  protected resumeReading(): void {
-    this.#transport.sendWindowUpdate(this)
-  }
-
-  /** There is nothing to do, because the connection sends no window updates for a paused body. */
-  protected pauseReading(): void {}
-
-  // The methods below send the response.
-
-  respond(status: number, headers: Head, body: BodyBytes): void {
-    if (this.closed || this.#headersSent) return
-    const endsStream = body.length === 0 || this.metadata.method === 'HEAD' || bodilessStatuses.has(status)
-    this.#sendHead(status, headers, endsStream)
-    if (endsStream) return
-    this.#isEnding = true
-    this.#send(body)
+  respond(status: number, headers: Head, body: ResponseBody): void {
+    const endsStream = byteLengthOf(body) === 0
+    if (this.#sendHead(status, headers, endsStream) && this.#isWritable) sendBody(this.#stream, body)
   }
 
   begin(status: number, headers: Head): void {
-    if (!this.closed && !this.#headersSent) this.#sendHead(status, headers, this.metadata.method === 'HEAD')
+    this.#sendHead(status, headers, false)
   }
 
   write(bytes: Uint8Array): boolean {
-    return this.closed || this.#isEnding || !this.#allowsBody || bytes.length === 0 || this.#send(bytes)
+    return !this.#isWritable || this.#stream.write(bytes)
   }
 
   end(): void {
-    if (this.closed || this.#isEnding) return
-    this.#isEnding = true
-    if (this.#sendQueue.length === 0) this.#send(emptyBytes)
+    if (this.#isWritable) this.#stream.end()
   }
 
   abort(): void {
-    if (!this.closed) this.#transport.closeStream(this, errorCodes.internal)
+    this.#stream.destroy(abortError)
   }
 
   onDrained(drained: () => void): void {
-    if (this.#sendQueue.length === 0) return queueMicrotask(drained)
-    this.#drainCallbacks ??= []
-    this.#drainCallbacks.push(drained)
+    onceDrained(this.#stream, drained)
   }
 
-  /** Sends as much buffered data as flow control allows. */
-  resume(): void {
-    while (this.#sendQueue.length > 0) {
-      const next = this.#sendQueue[0] as BodyBytes
-      const isLast = this.#isEnding && this.#sendQueue.length === 1
-      const sentBytes = this.#transport.send(this, next, isLast)
-      this.#queuedBytes -= sentBytes
-      if (sentBytes < next.length) {
-        this.#sendQueue[0] = next.subarray(sentBytes)
-        return this.#transport.markBlocked(this)
-      }
-      this.#sendQueue.shift()
-      if (isLast) return this.#transport.closeStream(this, undefined)
-    }
-    this.#notifyDrained()
+  protected resumeReading(): void {
+    this.#stream.resume()
   }
 
-  #sendHead(status: number, headers: Head, endsStream: boolean): void {
-    this.#headersSent = true
-    this.#allowsBody = !bodilessStatuses.has(status)
-    this.#transport.sendHead(this, status, headers, endsStream)
-    if (endsStream) this.#transport.closeStream(this, undefined)
+  protected pauseReading(): void {
+    this.#stream.pause()
   }
 
-  /** Returns false if some of the bytes had to be buffered. */
-  #send(bytes: BodyBytes): boolean {
-    const sentBytes = this.#sendQueue.length > 0 ? 0 : this.#transport.send(this, bytes, this.#isEnding)
-    if (sentBytes === bytes.length) {
-      if (this.#isEnding) this.#transport.closeStream(this, undefined)
+  /** Node ends the stream by itself if the client resets it, or if the response cannot have a body. */
+  get #isWritable(): boolean {
+    return !this.#stream.writableEnded && !this.#stream.destroyed
+  }
+
+  #readBody(): void {
+    const stream = this.#stream
+    const { headers } = this.metadata
+    this.checkContentLength(headers['content-length'])
+    stream.on('data', (chunk: Uint8Array) => this.#receive(chunk))
+    // A reset also ends the readable side, with a part of the body.
+    stream.on('end', () => (stream.aborted ? this.handleClose() : this.completeRequest()))
+    // Send 100 Continue (RFC 9110, 10.1.1), unless the declared body size is already too large.
+    if (!this.complete && headers.expect?.toLowerCase() === '100-continue') stream.additionalHeaders({ ':status': 100 })
+  }
+
+  #receive(chunk: Uint8Array): void {
+    if (this.complete) this.#discard(chunk)
+    else this.appendChunk(chunk.length < copiedBytesMax ? Buffer.from(chunk) : chunk)
+  }
+
+  /** Lets the client finish sending an oversized body, because curl loses the response if the stream is reset. */
+  #discard(chunk: Uint8Array): void {
+    this.#unreadBytes += chunk.length
+    if (this.#unreadBytes > unreadBytesMax) this.#stream.close(constants.NGHTTP2_NO_ERROR)
+  }
+
+  #sendHead(status: number, headers: Head, endStream: boolean): boolean {
+    const stream = this.#stream
+    if (stream.destroyed || stream.closed || stream.headersSent) return false
+    const fields = encodeHeaders(headers)
+    for (const name of hopByHopHeaders) if (name in fields) delete fields[name]
+    fields[':status'] = String(status)
+    try {
+      stream.respond(fields, { endStream })
       return true
+    } catch {
+      // A relayed response can have a status or a header that Node refuses to send.
+      this.abort()
+      return false
     }
-    this.#sendQueue.push(sentBytes === 0 ? bytes : bytes.subarray(sentBytes))
-    this.#queuedBytes += bytes.length - sentBytes
-    this.#transport.markBlocked(this)
-    return false
-  }
-
-  #notifyDrained(): void {
-    const drained = this.#drainCallbacks
-    this.#drainCallbacks = undefined
-    for (const callback of drained ?? []) callback()
   }
 }

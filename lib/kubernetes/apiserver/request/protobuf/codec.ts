@@ -7,15 +7,21 @@
 
 import { resourcesPort } from '../../../../io/resources/index.js'
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
-import { ProtobufReader, ProtobufWriter, WireFormatError } from '../../../../runtime/protobuf/index.js'
+import {
+  type ProtobufReader,
+  type ProtobufWriter,
+  readProtobuf,
+  WireFormatError,
+  writeProtobuf
+} from '../../../../runtime/protobuf/index.js'
 import { assert } from '../../../../runtime/std/index.js'
 import { type Gates, versionedResourceName, versionOf } from '../../../feature-gates/index.js'
 import { errors, type Json, type ListMeta } from '../../../object/index.js'
 import type { ServerContext } from '../../context/actor-protocol.js'
 import type { CacheEntry } from '../../storage/watch-cache/entry.js'
 import { type BodyChunks, coalesceBuffers } from '../list-chunks.js'
-import { readMessage, readText } from './decode.js'
-import { writeLengthAndTag, writeMessage } from './encode.js'
+import { forEachField, readMessage } from './decode.js'
+import { delimitedTag, writeMessage, writeText } from './encode.js'
 import { ProtobufEncodingCache } from './encoding-cache.js'
 import { type MessageDescriptor, MessageTable, type WireMessages } from './messages.js'
 
@@ -53,7 +59,6 @@ const chunkBytesMax = 4 << 20
 
 export class ProtobufCodec {
   readonly #messages: MessageTable
-  readonly #writer = new ProtobufWriter()
   readonly #cache = new ProtobufEncodingCache()
 
   constructor(messages: WireMessages) {
@@ -65,13 +70,13 @@ export class ProtobufCodec {
     if (!magic.every((byte, index) => body[index] === byte))
       throw errors.badRequest('provided data does not appear to be a protobuf message, expected prefix [107 56 115 0]')
     try {
-      const { apiVersion, kind, raw } = readEnvelope(new ProtobufReader(body.subarray(magic.length)))
+      const { apiVersion, kind, raw } = readProtobuf(body.subarray(magic.length), readEnvelope)
       const message = this.#messages.ofKind(apiVersion, kind)
       if (message === undefined)
         throw errors.badRequest(
           `no kind ${JSON.stringify(kind)} is registered for version ${JSON.stringify(apiVersion)}`
         )
-      return { apiVersion, kind, ...readMessage(new ProtobufReader(raw), message, raw.length) }
+      return { apiVersion, kind, ...readProtobuf(raw, reader => readMessage(reader, message)) }
     } catch (error) {
       if (error instanceof WireFormatError)
         throw errors.badRequest(`the body is not a valid protobuf message: ${error.message}`)
@@ -91,15 +96,12 @@ export class ProtobufCodec {
     const { apiVersion = '', kind = '' } = object as Partial<KindAndVersion>
     const message = this.#messages.ofKind(apiVersion, kind)
     if (message === undefined) return undefined
-    return this.#capture(0, () =>
-      this.#writeEnvelope({ apiVersion, kind }, () => writeMessage(this.#writer, message, object as JsonObject))
-    )
+    return writeProtobuf(writer => writeEnvelope(writer, { apiVersion, kind }, this.body(object, message)))
   }
 
   /** Encodes an object without the envelope that names its kind, as it appears in a list. */
-  body(object: object): Uint8Array {
-    const message = this.#message(object as KindAndVersion)
-    return this.#capture(0, () => writeMessage(this.#writer, message, object as JsonObject))
+  body(object: object, message = this.#message(object as KindAndVersion)): Uint8Array {
+    return writeProtobuf(writer => writeMessage(writer, message, object as JsonObject))
   }
 
   /** Encodes a stored object that is returned unchanged, and caches the result. */
@@ -113,13 +115,13 @@ export class ProtobufCodec {
 
   /** Encodes a watch event as a length-prefixed frame. */
   event(type: string, objectType: KindAndVersion, body: Uint8Array): Uint8Array {
-    const frame = this.#capture(frameHeadBytes, () => {
-      const writer = this.#writer
-      this.#writeEnvelope(objectType, () => writer.raw(body))
-      writeLengthAndTag(writer, 1, 0) // RawExtension.raw
-      writeLengthAndTag(writer, watchEventFieldNumbers.object, 0)
-      this.#writeString(watchEventFieldNumbers.type, type)
-    })
+    const frame = writeProtobuf(writer => {
+      writeText(writer, watchEventFieldNumbers.type, type)
+      writer.uint32(delimitedTag(watchEventFieldNumbers.object)).fork()
+      writer.uint32(delimitedTag(1)).fork() // RawExtension.raw
+      writeEnvelope(writer, objectType, body)
+      writer.ldelim().ldelim()
+    }, frameHeadBytes)
     new DataView(frame.buffer).setUint32(0, frame.length - frameHeadBytes)
     return frame
   }
@@ -129,15 +131,12 @@ export class ProtobufCodec {
     const message = this.#message(head)
     const items = message.fields.find(({ name }) => name === 'items')
     assert(items !== undefined, 'a list has no items', { kind: head.kind })
-    const itemHeads = lengths.map(length =>
-      this.#capture(0, () => writeLengthAndTag(this.#writer, items.number, -length))
-    )
+    const itemTag = delimitedTag(items.number)
+    const itemHeads = lengths.map(length => writeProtobuf(writer => writer.uint32(itemTag).uint32(length)))
     const itemsBytes = lengths.reduce((sum, length, index) => sum + length + (itemHeads[index] as Uint8Array).length, 0)
-    const opening = this.#capture(0, () => {
-      writeMessage(this.#writer, message, { metadata: head.metadata })
-      this.#writeEnvelopePrefix(head, -itemsBytes)
-    })
-    let buffers = [opening]
+    const metadata = this.body({ metadata: head.metadata }, message)
+    const prefix = writeProtobuf(writer => writeEnvelopePrefix(writer, head, metadata.length + itemsBytes))
+    let buffers = [prefix, metadata]
     let bytes = 0
     for (const [index, itemHead] of itemHeads.entries()) {
       const body = bodyAt(index)
@@ -148,7 +147,7 @@ export class ProtobufCodec {
       buffers = []
       bytes = 0
     }
-    buffers.push(this.#capture(0, () => this.#writeEnvelopeSuffix()))
+    buffers.push(writeProtobuf(writeEnvelopeSuffix))
     return coalesceBuffers(buffers)
   }
 
@@ -157,72 +156,46 @@ export class ProtobufCodec {
     if (message === undefined) throw new Error(`${objectType.apiVersion} ${objectType.kind} has no form in protobuf`)
     return message
   }
-
-  #capture(reserve: number, write: () => void): Uint8Array {
-    try {
-      write()
-      return this.#writer.take(reserve)
-    } catch (error) {
-      this.#writer.reset()
-      throw error
-    }
-  }
-
-  /** The suffix is written first, because the writer fills its buffer backwards. */
-  #writeEnvelope(objectType: KindAndVersion, write: () => void): void {
-    this.#writeEnvelopeSuffix()
-    const before = this.#writer.length
-    write()
-    this.#writeEnvelopePrefix(objectType, before)
-  }
-
-  /** Writes the envelope fields that follow the object. */
-  #writeEnvelopeSuffix(): void {
-    this.#writeString(unknownFieldNumbers.contentType, '')
-    this.#writeString(unknownFieldNumbers.contentEncoding, '')
-  }
-
-  /**
-   * Writes the envelope fields that precede the object. `lengthBeforeObject` is the writer's length before the object
-   * was written.
-   */
-  #writeEnvelopePrefix({ kind, apiVersion }: KindAndVersion, lengthBeforeObject: number): void {
-    const writer = this.#writer
-    writeLengthAndTag(writer, unknownFieldNumbers.raw, lengthBeforeObject)
-    const before = writer.length
-    this.#writeString(typeMetaFieldNumbers.kind, kind)
-    this.#writeString(typeMetaFieldNumbers.apiVersion, apiVersion) // This is empty for the APIVersions kind.
-    writeLengthAndTag(writer, unknownFieldNumbers.typeMeta, before)
-    writer.raw(magic)
-  }
-
-  #writeString(number: number, text: string): void {
-    const before = this.#writer.length
-    this.#writer.text(text)
-    writeLengthAndTag(this.#writer, number, before)
-  }
 }
 
+function writeEnvelope(writer: ProtobufWriter, objectType: KindAndVersion, body: Uint8Array): void {
+  writeEnvelopePrefix(writer, objectType, body.length)
+  writer.raw(body)
+  writeEnvelopeSuffix(writer)
+}
+
+/** Writes the envelope fields that precede an object of `objectBytes`. */
+function writeEnvelopePrefix(writer: ProtobufWriter, { kind, apiVersion }: KindAndVersion, objectBytes: number): void {
+  writer.raw(magic)
+  writer.uint32(delimitedTag(unknownFieldNumbers.typeMeta)).fork()
+  writeText(writer, typeMetaFieldNumbers.apiVersion, apiVersion) // This is empty for the APIVersions kind.
+  writeText(writer, typeMetaFieldNumbers.kind, kind)
+  writer.ldelim()
+  writer.uint32(delimitedTag(unknownFieldNumbers.raw)).uint32(objectBytes)
+}
+
+/** Writes the envelope fields that follow the object. */
+function writeEnvelopeSuffix(writer: ProtobufWriter): void {
+  writeText(writer, unknownFieldNumbers.contentEncoding, '')
+  writeText(writer, unknownFieldNumbers.contentType, '')
+}
+
+/** `raw` is the encoded object, preceded by its length. */
 function readEnvelope(reader: ProtobufReader): KindAndVersion & { readonly raw: Uint8Array } {
   let apiVersion = ''
   let kind = ''
-  let raw = new Uint8Array(0)
-  const { end } = reader
-  while (reader.offset < end) {
+  let raw: Uint8Array = Uint8Array.of(0)
+  const readTypeMetaField = (number: number, wire: number): void => {
+    if (number === typeMetaFieldNumbers.apiVersion && wire === 2) apiVersion = reader.stringVerify()
+    else if (number === typeMetaFieldNumbers.kind && wire === 2) kind = reader.stringVerify()
+    else reader.skipType(wire)
+  }
+  while (reader.pos < reader.len) {
     const tag = reader.uint32()
-    if (tag === unknownFieldNumbers.raw * 8 + 2) {
-      const rawEnd = reader.readDelimitedEnd()
-      raw = reader.bytes.slice(reader.offset, rawEnd)
-      reader.offset = rawEnd
-    } else if (tag === unknownFieldNumbers.typeMeta * 8 + 2) {
-      const inner = reader.readDelimitedEnd()
-      while (reader.offset < inner) {
-        const innerTag = reader.uint32()
-        if (innerTag === typeMetaFieldNumbers.apiVersion * 8 + 2) apiVersion = readText(reader)
-        else if (innerTag === typeMetaFieldNumbers.kind * 8 + 2) kind = readText(reader)
-        else reader.skip(innerTag & 7)
-      }
-    } else reader.skip(tag & 7)
+    const start = reader.pos
+    if (tag === delimitedTag(unknownFieldNumbers.typeMeta)) forEachField(reader, readTypeMetaField)
+    else reader.skipType(tag & 7)
+    if (tag === delimitedTag(unknownFieldNumbers.raw)) raw = reader.buf.subarray(start, reader.pos)
   }
   return { apiVersion, kind, raw }
 }

@@ -1,8 +1,8 @@
 // Decodes upstream's protobuf messages into the JSON values that the rest of the server uses.
 //
-// Unknown fields are skipped, as protobuf requires. Malformed input throws a `WireFormatError`.
+// Unknown fields are skipped, as protobuf requires. Malformed input throws an error.
 
-import { type ProtobufReader, WireFormatError } from '../../../../runtime/protobuf/index.js'
+import { longToNumber, type ProtobufReader } from '../../../../runtime/protobuf/index.js'
 import { encodeBase64 } from '../../../../runtime/std/index.js'
 import { formatMicroTime, formatTime, type Json, parseJson, setOwn } from '../../../object/index.js'
 import type { FieldDescriptor, MessageDescriptor } from './messages.js'
@@ -11,41 +11,28 @@ type JsonObject = { [name: string]: Json }
 
 const depthMax = 320 // A CRD schema may be nested 100 levels deep, and each level takes three levels in protobuf.
 const dateMsMax = 8.64e15 // The largest time that a `Date` can represent.
-const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** Decodes the message that ends at offset `end` into an object. */
+/** Decodes a message, which starts with its length, into an object. */
 export function readMessage(
   reader: ProtobufReader,
   { byNumber }: MessageDescriptor,
-  end: number,
   depth = 0,
   target: JsonObject = {}
 ): JsonObject {
-  if (depth > depthMax) throw new WireFormatError('it is nested too deeply')
-  withLimit(reader, end, () => {
-    while (reader.offset < end) {
-      const tag = reader.uint32()
-      const field = byNumber[tag >>> 3]
-      if (field === undefined) reader.skip(tag & 7)
-      else if (tag !== field.tag) throw new WireFormatError(`wire type ${tag & 7} where ${field.tag & 7} was expected`)
-      else readField(reader, field, depth, target)
-    }
+  if (depth > depthMax) throw new Error('it is nested too deeply')
+  forEachField(reader, (number, wire) => {
+    const field = byNumber[number]
+    if (field === undefined) reader.skipType(wire)
+    else if (wire !== (field.tag & 7)) throw new Error(`wire type ${wire} where ${field.tag & 7} was expected`)
+    else readField(reader, field, depth, target)
   })
   return target
-}
-
-/** Calls `read` with the reader limited to the bytes before `end`. */
-function withLimit(reader: ProtobufReader, end: number, read: () => void): void {
-  const outer = reader.end
-  reader.end = end
-  read()
-  reader.end = outer
 }
 
 function readField(reader: ProtobufReader, field: FieldDescriptor, depth: number, target: JsonObject): void {
   const { name, cardinality } = field
   if (name === '') {
-    readMessage(reader, field.message as MessageDescriptor, reader.readDelimitedEnd(), depth + 1, target)
+    readMessage(reader, field.message as MessageDescriptor, depth + 1, target)
     return
   }
   if (cardinality === 'one') {
@@ -70,39 +57,43 @@ function readField(reader: ProtobufReader, field: FieldDescriptor, depth: number
 function readMapEntry(reader: ProtobufReader, field: FieldDescriptor, depth: number, map: JsonObject): void {
   let key = ''
   let value: Json | undefined
-  forEachField(reader, reader.readDelimitedEnd(), (number, wire) => {
-    if (number === 1 && wire === 2) key = readText(reader)
+  forEachField(reader, (number, wire) => {
+    if (number === 1 && wire === 2) key = reader.stringVerify()
     else if (number === 2 && wire === 2) value = readValue(reader, field, depth + 1)
-    else reader.skip(wire)
+    else reader.skipType(wire)
   })
   setOwn(map, key, value ?? zeroOf(field.type))
 }
 
 const zeroOf = (type: string): Json => (type === 's' || type === 'y' ? '' : type === 'q' ? '0' : type === 'l' ? [] : {})
 
-function forEachField(reader: ProtobufReader, end: number, read: (number: number, wire: number) => void): void {
-  withLimit(reader, end, () => {
-    while (reader.offset < end) {
-      const tag = reader.uint32()
-      read(tag >>> 3, tag & 7)
-    }
-  })
+/** Calls `read` for each field of a message that starts with its length, with the reader limited to that message. */
+export function forEachField(reader: ProtobufReader, read: (number: number, wire: number) => void): void {
+  const outerEnd = reader.len
+  const length = reader.uint32()
+  if (length > outerEnd - reader.pos) throw new Error('it ends early')
+  reader.len = reader.pos + length
+  while (reader.pos < reader.len) {
+    const tag = reader.uint32()
+    read(tag >>> 3, tag & 7)
+  }
+  reader.len = outerEnd
 }
 
 function readValue(reader: ProtobufReader, { type, message }: FieldDescriptor, depth: number): Json | undefined {
   switch (type) {
     case 's':
-      return readText(reader)
+      return reader.stringVerify()
     case 'i':
-      return reader.int64()
+      return longToNumber(reader.int64())
     case 'b':
-      return reader.int64() !== 0
+      return reader.bool()
     case 'd':
       return reader.double()
     case 'm':
-      return readMessage(reader, message as MessageDescriptor, reader.readDelimitedEnd(), depth + 1)
+      return readMessage(reader, message as MessageDescriptor, depth + 1)
     case 'y':
-      return encodeBase64(readBytes(reader))
+      return encodeBase64(reader.bytes())
     case 'q':
       return readTexts(reader)[0] ?? ''
     case 'l':
@@ -120,27 +111,12 @@ function readValue(reader: ProtobufReader, { type, message }: FieldDescriptor, d
   }
 }
 
-function readBytes(reader: ProtobufReader): Uint8Array {
-  const end = reader.readDelimitedEnd()
-  const bytes = reader.bytes.subarray(reader.offset, end)
-  reader.offset = end
-  return bytes
-}
-
-export function readText(reader: ProtobufReader): string {
-  try {
-    return decoder.decode(readBytes(reader))
-  } catch (error) {
-    throw error instanceof WireFormatError ? error : new WireFormatError('a string is not UTF-8')
-  }
-}
-
 /** Reads a message whose first field is a string or a list of strings. */
 function readTexts(reader: ProtobufReader): string[] {
   const texts: string[] = []
-  forEachField(reader, reader.readDelimitedEnd(), (number, wire) => {
-    if (number === 1 && wire === 2) texts.push(readText(reader))
-    else reader.skip(wire)
+  forEachField(reader, (number, wire) => {
+    if (number === 1 && wire === 2) texts.push(reader.stringVerify())
+    else reader.skipType(wire)
   })
   return texts
 }
@@ -150,7 +126,7 @@ function parseEmbeddedJson(json: string): Json {
   try {
     return parseJson(json || 'null') as Json
   } catch {
-    throw new WireFormatError('what should be JSON is not')
+    throw new Error('what should be JSON is not')
   }
 }
 
@@ -158,11 +134,11 @@ function readIntOrString(reader: ProtobufReader): number | string {
   let isText = false
   let number = 0
   let text = ''
-  forEachField(reader, reader.readDelimitedEnd(), (field, wire) => {
-    if (field === 1 && wire === 0) isText = reader.int64() === 1
-    else if (field === 2 && wire === 0) number = reader.int64()
-    else if (field === 3 && wire === 2) text = readText(reader)
-    else reader.skip(wire)
+  forEachField(reader, (field, wire) => {
+    if (field === 1 && wire === 0) isText = longToNumber(reader.int64()) === 1
+    else if (field === 2 && wire === 0) number = longToNumber(reader.int64())
+    else if (field === 3 && wire === 2) text = reader.stringVerify()
+    else reader.skipType(wire)
   })
   return isText ? text : number
 }
@@ -171,14 +147,14 @@ function readIntOrString(reader: ProtobufReader): number | string {
 function readTime(reader: ProtobufReader, type: 't' | 'u'): string | undefined {
   let seconds: number | undefined
   let nanos: number | undefined
-  forEachField(reader, reader.readDelimitedEnd(), (number, wire) => {
-    if (number === 1 && wire === 0) seconds = reader.int64()
-    else if (number === 2 && wire === 0) nanos = reader.int64()
-    else reader.skip(wire)
+  forEachField(reader, (number, wire) => {
+    if (number === 1 && wire === 0) seconds = longToNumber(reader.int64())
+    else if (number === 2 && wire === 0) nanos = longToNumber(reader.int64())
+    else reader.skipType(wire)
   })
   if (seconds === undefined && nanos === undefined) return undefined
   const ms = (seconds ?? 0) * 1000 + (nanos ?? 0) / 1e6
-  if (!(Math.abs(ms) <= dateMsMax)) throw new WireFormatError('a time lies outside the calendar')
+  if (!(Math.abs(ms) <= dateMsMax)) throw new Error('a time lies outside the calendar')
   return type === 't' ? formatTime(ms) : formatMicroTime(ms)
 }
 
@@ -190,11 +166,11 @@ function readSchemaUnion(reader: ProtobufReader, type: string, message: MessageD
   let schema: JsonObject | undefined
   let allows = false
   const list: Json[] = []
-  forEachField(reader, reader.readDelimitedEnd(), (number, wire) => {
-    if (type === 'B' && number === 1 && wire === 0) allows = reader.int64() !== 0
-    else if (wire !== 2 || number > 2) reader.skip(wire)
-    else if (number === (type === 'B' ? 2 : 1)) schema = readMessage(reader, message, reader.readDelimitedEnd(), depth)
-    else list.push(type === 'P' ? readText(reader) : readMessage(reader, message, reader.readDelimitedEnd(), depth))
+  forEachField(reader, (number, wire) => {
+    if (type === 'B' && number === 1 && wire === 0) allows = reader.bool()
+    else if (wire !== 2 || number > 2) reader.skipType(wire)
+    else if (number === (type === 'B' ? 2 : 1)) schema = readMessage(reader, message, depth)
+    else list.push(type === 'P' ? reader.stringVerify() : readMessage(reader, message, depth))
   })
   return schema ?? (type === 'B' ? allows : list)
 }

@@ -1,9 +1,7 @@
 // Encodes an object into the same bytes as upstream's generated marshallers. Fields are ordered by number and maps by
 // key, and a field that is not a pointer in Go is written even if it is empty.
-//
-// The writer fills its buffer backwards, so the last field is written first and a length is written after its data.
 
-import type { ProtobufWriter } from '../../../../runtime/protobuf/index.js'
+import { type ProtobufWriter, toLong, toWellFormed } from '../../../../runtime/protobuf/index.js'
 import { parseTime } from '../../../object/index.js'
 import type { FieldDescriptor, MessageDescriptor } from './messages.js'
 
@@ -12,59 +10,56 @@ type JsonObject = Readonly<Record<string, unknown>>
 const emptyObject: JsonObject = Object.freeze({})
 
 export function writeMessage(writer: ProtobufWriter, { fields }: MessageDescriptor, object: JsonObject): void {
-  for (let index = fields.length - 1; index >= 0; index--) {
-    const field = fields[index] as FieldDescriptor
+  for (const field of fields) {
     const value = field.name === '' ? object : object[field.name]
     if (value === undefined || value === null) {
       if (field.isAlwaysWritten) writeField(writer, field, undefined)
     } else if (field.cardinality === 'one') writeField(writer, field, value)
     else if (field.cardinality === 'list') {
-      const list = value as readonly unknown[]
-      for (let item = list.length - 1; item >= 0; item--) writeField(writer, field, list[item])
+      for (const item of value as readonly unknown[]) writeField(writer, field, item)
     } else writeMap(writer, field, value as JsonObject)
   }
 }
 
 function writeMap(writer: ProtobufWriter, field: FieldDescriptor, map: JsonObject): void {
-  const keys = Object.keys(map).sort()
-  for (let index = keys.length - 1; index >= 0; index--) {
-    const key = keys[index] as string
-    const lengthBefore = writer.length
-    writeValue(writer, field, map[key])
-    writeLengthAndTag(writer, 2, lengthBefore)
+  for (const key of Object.keys(map).sort()) {
+    writer.uint32(field.tag).fork()
     writeText(writer, 1, key)
-    writer.varint(writer.length - lengthBefore)
-    writer.varint(field.tag)
+    writer.uint32(delimitedTag(2))
+    writeValue(writer, field, map[key])
+    writer.ldelim()
   }
 }
 
-/** Writes a field with its tag. Undefined is written as the zero value. */
+/** Writes a field with its tag. */
 function writeField(writer: ProtobufWriter, field: FieldDescriptor, value: unknown): void {
-  switch (field.type) {
-    case 'i':
-      writer.varint((value as number | undefined) ?? 0)
-      break
-    case 'b':
-      writer.varint(value === true ? 1 : 0)
-      break
-    case 'd':
-      writer.double((value as number | undefined) ?? 0)
-      break
-    default: {
-      const lengthBefore = writer.length
-      writeValue(writer, field, value)
-      writer.varint(writer.length - lengthBefore)
-    }
-  }
-  writer.varint(field.tag)
+  writer.uint32(field.tag)
+  writeValue(writer, field, value)
 }
 
-/** Writes the payload of a length-delimited field, without the length. */
-function writeValue(writer: ProtobufWriter, { type, message }: FieldDescriptor, value: unknown): void {
-  switch (type) {
+/** Undefined is written as the zero value. */
+function writeValue(writer: ProtobufWriter, field: FieldDescriptor, value: unknown): ProtobufWriter {
+  switch (field.type) {
     case 's':
-      if (value !== undefined) writer.text(value as string)
-      return
+      return writer.string(toWellFormed((value as string | undefined) ?? ''))
+    case 'i':
+      return writer.int64(toLong((value as number | bigint | undefined) ?? 0))
+    case 'b':
+      return writer.bool(value === true)
+    case 'd':
+      return writer.double(Number(value ?? 0))
+    case 'y':
+      // The writer decodes a string as base64.
+      return writer.bytes((value as string | undefined) ?? '')
+    default:
+      writeNested(writer.fork(), field, value)
+      return writer.ldelim()
+  }
+}
+
+/** Writes the fields of a value that is a message in protobuf. */
+function writeNested(writer: ProtobufWriter, { type, message }: FieldDescriptor, value: unknown): void {
+  switch (type) {
     case 'm':
       return writeMessage(writer, message as MessageDescriptor, (value as JsonObject | undefined) ?? emptyObject)
     case 'q':
@@ -74,8 +69,6 @@ function writeValue(writer: ProtobufWriter, { type, message }: FieldDescriptor, 
     case 't':
     case 'u':
       return writeTime(writer, value as string | undefined, type)
-    case 'y':
-      return writer.binary(atob((value as string | undefined) ?? ''))
     case 'f':
     case 'r':
       if (value !== undefined && value !== null) writeText(writer, 1, JSON.stringify(value))
@@ -87,32 +80,26 @@ function writeValue(writer: ProtobufWriter, { type, message }: FieldDescriptor, 
   }
 }
 
-function writeText(writer: ProtobufWriter, number: number, text: string): void {
-  const lengthBefore = writer.length
-  writer.text(text)
-  writeLengthAndTag(writer, number, lengthBefore)
-}
+/** Returns the tag of a field that has a length. */
+export const delimitedTag = (number: number): number => number * 8 + 2
 
-/** Completes a length-delimited field. `lengthBefore` is the writer's length before the payload was written. */
-export function writeLengthAndTag(writer: ProtobufWriter, number: number, lengthBefore: number): void {
-  writer.varint(writer.length - lengthBefore)
-  writer.varint(number * 8 + 2)
+export function writeText(writer: ProtobufWriter, number: number, text: string): void {
+  writer.uint32(delimitedTag(number)).string(toWellFormed(text))
 }
 
 function writeTexts(writer: ProtobufWriter, number: number, texts: readonly string[]): void {
-  for (let index = texts.length - 1; index >= 0; index--) writeText(writer, number, texts[index] as string)
+  for (const text of texts) writeText(writer, number, text)
 }
 
 function writeInteger(writer: ProtobufWriter, number: number, value: number): void {
-  writer.varint(value)
-  writer.varint(number * 8)
+  writer.uint32(number * 8).int64(toLong(value))
 }
 
 function writeIntOrString(writer: ProtobufWriter, value: number | string = 0): void {
   const isText = typeof value === 'string'
-  writeText(writer, 3, isText ? value : '')
-  writeInteger(writer, 2, isText ? 0 : value)
   writeInteger(writer, 1, isText ? 1 : 0)
+  writeInteger(writer, 2, isText ? 0 : value)
+  writeText(writer, 3, isText ? value : '')
 }
 
 const zeroTimeMs = -62_135_596_800_000 // 0001-01-01T00:00:00Z
@@ -122,8 +109,8 @@ function writeTime(writer: ProtobufWriter, text: string | undefined, type: 't' |
   const ms = text === undefined ? undefined : parseTimeCached(text)
   if (ms === undefined || ms === zeroTimeMs) return
   const seconds = Math.floor(ms / 1000)
-  writeInteger(writer, 2, type === 't' ? 0 : Math.round((ms - seconds * 1000) * 1000) * 1000)
   writeInteger(writer, 1, seconds)
+  writeInteger(writer, 2, type === 't' ? 0 : Math.round((ms - seconds * 1000) * 1000) * 1000)
 }
 
 // Parsed times are cached, because the same few timestamps repeat within an object and across objects that changed
@@ -144,14 +131,14 @@ function parseTimeCached(text: string): number | undefined {
  */
 function writeSchemaUnion(writer: ProtobufWriter, type: string, message: MessageDescriptor, value: unknown): void {
   const writeSchema = (number: number, item: unknown): void => {
-    const lengthBefore = writer.length
+    writer.uint32(delimitedTag(number)).fork()
     writeMessage(writer, message, item as JsonObject)
-    writeLengthAndTag(writer, number, lengthBefore)
+    writer.ldelim()
   }
   if (type === 'B') {
-    if (typeof value === 'object') writeSchema(2, value)
     writeInteger(writer, 1, value === false || value === undefined ? 0 : 1)
+    if (typeof value === 'object') writeSchema(2, value)
   } else if (!Array.isArray(value)) writeSchema(1, value ?? emptyObject)
-  else if (type === 'A') for (const item of value.toReversed()) writeSchema(2, item)
+  else if (type === 'A') for (const item of value) writeSchema(2, item)
   else writeTexts(writer, 2, value as string[])
 }
