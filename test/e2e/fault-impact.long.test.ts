@@ -86,7 +86,8 @@ t.test('commands report the impact of faults on a cluster with a workload', { sk
 
   await t.test('`chaos run --probe` reports the Service outage that a pod crash causes', async t => {
     t.match((await chaos('run --probe service/other')).stderr, /there is no such Service. No faults were injected/)
-    const { code, report } = await chaos('run --probe service/web --faults crash --for 2s --seed 1')
+    // The clients of the API check have pods too, which the fault could hit instead.
+    const { code, report } = await chaos('run --probe service/web --faults crash --for 2s --seed 1 --no-check')
     t.equal(code, 0)
     const [{ share, outages, longestOutageMs }] = report.probes
     t.ok(share > 0 && share < 1, `some but not all calls succeed (share: ${share})`)

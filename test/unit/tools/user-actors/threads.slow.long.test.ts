@@ -160,7 +160,7 @@ t.test(
     }
     t.equal(await ended, 130)
     t.match(output, /it was interrupted\.\nNo invariant was violated/)
-    t.match(output, /fault +kill a .*counter +is down.*counter +restarted/s)
+    t.match(output, /fault +kill a\b.*counter +is down.*counter +restarted/s)
     t.strictSame(readdirSync(scratch), [])
     const records = new TraceReader().parseChunk(readFileSync(trace, 'utf8'))
     t.ok(records.some(record => record.what === 'message' && record.type === 'add' && record.text.startsWith('number')))
