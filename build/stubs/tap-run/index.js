@@ -7,7 +7,7 @@ import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 
 const checkout = fileURLToPath(new URL('../../../', import.meta.url))
-const runner = fileURLToPath(new URL('../../../dist/test/runner/main.js', import.meta.url))
+const runner = fileURLToPath(new URL('../../../dist/test/support/runner/main.js', import.meta.url))
 
 // On Windows, only a shell can run npm.
 const build = spawnSync('npm run --silent build', { cwd: checkout, shell: true, stdio: 'inherit' })
