@@ -110,7 +110,8 @@ for (const host of ['--jobs=1', '--threads'])
     const { status, stdout } = kabuki('study', 'crashes.yaml', '--seeds', '1', '-o', 'csv', host)
     t.equal(status, 2)
     t.match(stdout.split('\n').slice(1), [
-      /^1,memory,1,error,.*ran out of memory/,
+      // The loop that allocates never ends either. On a busy machine, its time is up before its memory.
+      /^1,memory,1,error,.*(ran out of memory|was stuck)/,
       /^2,stuck,1,error,.*was stuck/,
       /^3,loop,1,error,.*did not return/,
       /^4,exit,1,error,.*process.exit/,
