@@ -39,7 +39,7 @@ function formatSection(
   nowMs: number,
   commit: string
 ): string {
-  const { lots: batches, virtualMs, processorMs, tookMs } = searchResult
+  const { batches, virtualMs, processorMs, tookMs } = searchResult
   const seeds = batches.reduce((sum, { results, crashed }) => sum + countSeeds(results, crashed), 0)
   const hours = (virtualMs / 3_600_000).toFixed(1)
   const machine = `Node ${process.version.slice(1)}, ${arch()}, ${cpus().length} × ${cpus()[0]?.model.trim() ?? 'unknown'}`
@@ -47,7 +47,7 @@ function formatSection(
     `## ${new Date(nowMs).toISOString().slice(0, 16).replace('T', ' ')} UTC, ${commit}`,
     '',
     `${seeds} seeds, ${hours} virtual hours in ${formatDuration(tookMs)} (processor time ${formatDuration(processorMs)}, ${formatSpeedRatio(searchResult)}). ${machine}.`,
-    `Seeds ${batches.map(({ lot: batch, results }) => `${results[0]?.seed ?? '-'} to ${results.at(-1)?.seed ?? '-'} of ${batch.workload}`).join(', ')}.`,
+    `Seeds ${batches.map(({ batch, results }) => `${results[0]?.seed ?? '-'} to ${results.at(-1)?.seed ?? '-'} of ${batch.workload}`).join(', ')}.`,
     '',
     hasSearchPassed(searchResult) ? 'Found: nothing.' : 'Found:',
     ...findingLines(searchResult, failureReports),
@@ -60,8 +60,8 @@ function formatSection(
   return lines.join('\n')
 }
 
-function findingLines({ lots: batches }: SearchResult, failureReports: readonly FailureReport[]): string[] {
-  return batches.flatMap(({ lot: { workload, options }, results, crashed, rare }) => [
+function findingLines({ batches }: SearchResult, failureReports: readonly FailureReport[]): string[] {
+  return batches.flatMap(({ batch: { workload, options }, results, crashed, rare }) => [
     ...results.filter(isFailing).map(result => {
       const report = failureReports.find(
         ({ original }) => original.workload === workload && original.seed === result.seed

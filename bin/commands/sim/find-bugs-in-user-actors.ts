@@ -40,7 +40,7 @@ export interface SearchSession {
 
 export interface GuidedSearchReport extends Omit<GuidedSearchResult, 'failing' | 'isHung'> {
   readonly runsPlanned: number
-  readonly told: SystemFailureReport | undefined
+  readonly report: SystemFailureReport | undefined
 }
 
 interface SearchBudget {
@@ -63,9 +63,9 @@ export async function searchSystem(
     const startedMs = performance.now()
     search = await searchGuided(session, budget.guidedRuns, budget.shrinkRuns)
     guidedMs = performance.now() - startedMs
-    if (search.told?.failure !== undefined && budget.listsSeeds)
-      session.progress.notice(`found: a guided run violates "${search.told.failure.guarantee}"`)
-    isOver = search.told !== undefined && !budget.listsSeeds
+    if (search.report?.failure !== undefined && budget.listsSeeds)
+      session.progress.notice(`found: a guided run violates "${search.report.failure.guarantee}"`)
+    isOver = search.report !== undefined && !budget.listsSeeds
   })
   const onSeedDone = (done: SearchProgress): void => {
     session.onSeed(done.last as SystemSeedResult)
@@ -110,7 +110,7 @@ async function searchGuided(
     runs => `guided search: ${runs} of ${runsPlanned} runs, none failing, ${formatDuration(remainingMs(runs))} left`
   )
   const { failing, isHung, ...counts } = await guidedSearch(searchOptions, runsPlanned)
-  if (failing === undefined) return { ...counts, runsPlanned, told: undefined }
+  if (failing === undefined) return { ...counts, runsPlanned, report: undefined }
   const shrinkOptions = searchOptionsOf(
     runs => `a guided run fails; shrinking: run ${runs} of at most ${shrinkRunsMax}`
   )
@@ -133,7 +133,7 @@ async function searchGuided(
     ...(story && { story }),
     ...replayCommandsOf(shrunkCase, result)
   }
-  return { ...counts, runsPlanned, told: failureReport }
+  return { ...counts, runsPlanned, report: failureReport }
 }
 
 function caseOf({ workload, options }: SeedBatch<string>, { seed, strikes, steps }: FailingRun): SimCase<string> {

@@ -13,10 +13,10 @@ export function judgeSearch<Name extends string>(
 ): Judgement {
   const all = [
     ...reports.flatMap(({ shrunk }) => violationFindings(shrunk.finalResult.violations, commandOf(shrunk.case))),
-    ...search.lots.flatMap(({ lot, results }) =>
+    ...search.batches.flatMap(({ batch, results }) =>
       results.flatMap(({ seed, violations }) => {
-        const twice = seed - (lot.seeds[0] as number) < lot.twice ? ' --twice 1' : ''
-        return violations.length === 0 ? [] : violationFindings(violations, commandOf({ ...lot, seed }) + twice)
+        const twice = seed - (batch.seeds[0] as number) < batch.twice ? ' --twice 1' : ''
+        return violations.length === 0 ? [] : violationFindings(violations, commandOf({ ...batch, seed }) + twice)
       })
     )
   ]

@@ -30,7 +30,7 @@ export async function withJunit(file: string | undefined, search: () => Promise<
     )
     throw error
   })
-  const cases = [...outcome.searchResult.lots.flatMap(batch => casesOf(batch, outcome)), ...(outcome.cases ?? [])]
+  const cases = [...outcome.searchResult.batches.flatMap(batch => casesOf(batch, outcome)), ...(outcome.cases ?? [])]
   const { undecided } = outcome.searchResult
   if (undecided !== undefined && cases.every(({ result }) => result !== 'failure' && result !== 'error'))
     cases.push({
@@ -42,7 +42,7 @@ export async function withJunit(file: string | undefined, search: () => Promise<
 }
 
 function casesOf(
-  { lot: batch, results, crashed, rare }: BatchResult<string, RunVerdict>,
+  { batch, results, crashed, rare }: BatchResult<string, RunVerdict>,
   { failureReports, commandOf }: SimOutcome
 ): TestCase[] {
   const caseAttributes = (name: string) => ({ attributes: { classname: batch.workload, name } })

@@ -152,7 +152,7 @@ function openTrace(file: string, batches: readonly SeedBatch[]): TraceFile {
   return new TraceFile(file, replayCommandOf({ workload: first.workload, seed, options: first.options }))
 }
 
-function closeTrace(trace: TraceFile, { lots: batches }: SearchResult): void {
+function closeTrace(trace: TraceFile, { batches }: SearchResult): void {
   for (const { virtualMs, violations } of batches.flatMap(({ results }) => results)) {
     const atUs = Math.round(virtualMs * 1000)
     for (const { guarantee, excerpt } of violations) trace.write({ what: 'verdict', atUs, guarantee, excerpt })
@@ -195,10 +195,10 @@ const faultsOf = (workload: WorkloadName, text: string): readonly string[] =>
 async function shrinkFailures(
   getPool: () => SeedPool,
   options: SimOptions,
-  { lots: batches }: SearchResult,
+  { batches }: SearchResult,
   progress: Progress
 ): Promise<FailureReport[]> {
-  const failing: FailingCase[] = batches.flatMap(({ lot: { workload, options: runOptions }, results }) =>
+  const failing: FailingCase[] = batches.flatMap(({ batch: { workload, options: runOptions }, results }) =>
     results
       .filter(result => isFailing(result) && result.unknown !== nothingCheckedMessage)
       .map(result => ({ case: { workload, seed: result.seed, options: runOptions }, result }))
@@ -230,8 +230,8 @@ export function formatSearchJson(
   { result, findings }: Judgement,
   extraFields: object = {}
 ): string {
-  const { lots: batches, virtualMs, processorMs, tookMs } = searchResult
-  const workloadResults = batches.map(({ lot: batch, results, crashed, rare }) => ({
+  const { batches, virtualMs, processorMs, tookMs } = searchResult
+  const workloadResults = batches.map(({ batch, results, crashed, rare }) => ({
     workload: batch.workload,
     failing: [...results.filter(isFailing).map(({ seed }) => seed), ...crashed.map(({ seed }) => seed)],
     rare,

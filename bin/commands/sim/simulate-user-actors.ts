@@ -112,7 +112,7 @@ export async function simSystem(
             listsSeeds
           })
         : { found: await runWithTrace(options.trace, module, batch), search: undefined }
-    const [{ results = [] } = {}] = found.lots
+    const [{ results = [] } = {}] = found.batches
     const undecided =
       found.undecided ?? (search === undefined ? describeMissingFaults(system, batch, results) : undefined)
     const searchResult = { ...found, undecided }
@@ -126,7 +126,7 @@ export async function simSystem(
       : undefined
     progress.end()
     const coverage = { search, unusedHandlers: findUnusedHandlers(system, session.executedHandlers) }
-    const reports = search?.told === undefined ? failureReports : [...failureReports, search.told]
+    const reports = search?.report === undefined ? failureReports : [...failureReports, search.report]
     const judgement = judgeSearch(searchResult, reports, seedCase => replayCommandsOf(seedCase).repeat)
     if (options.output === 'json') writeData(systemJson(searchResult, reports, coverage, judgement))
     else write(formatSystemSummary(searchResult, singleResult, coverage))
@@ -167,12 +167,12 @@ function systemJson(
   judgement: Judgement
 ): string {
   return formatSearchJson(searchResult, failureReports, judgement, {
-    search: search && { ...search, told: undefined, ok: search.told === undefined },
+    search: search && { ...search, report: undefined, ok: search.report === undefined },
     unusedHandlers
   })
 }
 
-function searchCase(file: string, { told: report }: GuidedSearchReport): TestCase {
+function searchCase(file: string, { report }: GuidedSearchReport): TestCase {
   const attributes = { classname: file, name: 'guided search' }
   if (report === undefined) return { attributes, result: 'passed' }
   const { guarantee = 'the same seed gives the same run', excerpt = '' } = report.failure ?? {}
@@ -236,7 +236,7 @@ async function runWithTrace(file: string, module: string, batch: SeedBatch<strin
     [batch],
     () => {}
   )
-  const failure = searchResult.lots[0]?.results[0]?.failure
+  const failure = searchResult.batches[0]?.results[0]?.failure
   if (failure !== undefined) trace.write({ what: 'verdict', ...failure })
   trace.close()
   return searchResult

@@ -42,7 +42,7 @@ export const formatSpeedRatio = ({ virtualMs, processorMs }: SearchResult): stri
   `${(virtualMs / Math.max(1, processorMs)).toFixed(1)}x real time per core`
 
 export function formatSummary(searchResult: SearchResult, failureReports: readonly FailureReport[]): string {
-  const { lots: batches, virtualMs, tookMs } = searchResult
+  const { batches, virtualMs, tookMs } = searchResult
   const count = batches.reduce((sum, { results, crashed }) => sum + countSeeds(results, crashed), 0)
   const lines = [
     `${seedsText(count)}, ${formatDuration(virtualMs)} of virtual time in ${formatDuration(tookMs)} (${formatSpeedRatio(searchResult)})`
@@ -59,7 +59,7 @@ export function formatSummary(searchResult: SearchResult, failureReports: readon
 }
 
 function verdictLines(searchResult: SearchResult, count: number): string[] {
-  const { lots: batches } = searchResult
+  const { batches } = searchResult
   const failing = batches.reduce((sum, { results, crashed }) => sum + countSeeds(results.filter(isFailing), crashed), 0)
   const kinds = new Set(
     batches.flatMap(({ results }) =>
@@ -88,17 +88,17 @@ export const countSeeds = (...runs: (readonly { readonly seed: number }[])[]): n
 
 export const seedsText = (count: number): string => `${count} seed${count === 1 ? '' : 's'}`
 
-function nextCommand({ lots: batches }: SearchResult, failureReports: readonly FailureReport[]): string {
+function nextCommand({ batches }: SearchResult, failureReports: readonly FailureReport[]): string {
   if (failureReports[0] !== undefined) return replayCommandOf(failureReports[0].shrunk.case)
-  const workload = batches.length === 1 ? batches[0]?.lot.workload : 'all'
-  const seeds = batches.flatMap(({ lot: batch }) => batch.seeds)
+  const workload = batches.length === 1 ? batches[0]?.batch.workload : 'all'
+  const seeds = batches.flatMap(({ batch }) => batch.seeds)
   const last = seeds.reduce((highest, seed) => Math.max(highest, seed), 0)
   return `kabuki sim --workload ${workload} --seed ${last + 1} --seeds ${Math.max(tableSeedsMin, seeds.length)}`
 }
 
 /** Returns a playground link for the first failure, or for the seed if only one ran. */
-function playgroundLinkLines({ lots: batches }: SearchResult, failureReports: readonly FailureReport[]): string[] {
-  const [batch, ...others] = batches.map(({ lot: batch }) => batch)
+function playgroundLinkLines({ batches }: SearchResult, failureReports: readonly FailureReport[]): string[] {
+  const [batch, ...others] = batches.map(({ batch }) => batch)
   const onlySeed =
     batch !== undefined && others.length === 0 && batch.seeds.length === 1
       ? { ...batch, seed: batch.seeds[0] as number }
@@ -109,9 +109,9 @@ function playgroundLinkLines({ lots: batches }: SearchResult, failureReports: re
   return link === undefined ? [] : [`see it happen: kabuki playground ${quoteShellArg(`#${link}`)}`]
 }
 
-function batchLines({ lot: batch, results, crashed, rare }: BatchResult): string[] {
+function batchLines({ batch, results, crashed, rare }: BatchResult): string[] {
   const { workload, options } = batch
-  const searchResult = { lot: batch, results, crashed, rare }
+  const searchResult = { batch, results, crashed, rare }
   const lines =
     results.length < tableSeedsMin
       ? [batchHeading(searchResult), ...coverageSummary(searchResult)]
@@ -137,7 +137,7 @@ function reasonLines(result: SeedResponse): readonly string[] {
   return unknown === nothingCheckedMessage ? [unknown, 'Try a longer --for, or fewer --faults.'] : [unknown]
 }
 
-function batchHeading({ lot: batch, results }: BatchResult): string {
+function batchHeading({ batch, results }: BatchResult): string {
   const sum = (name: 'operations' | 'acknowledged' | 'inDoubt'): number =>
     results.reduce((all, result) => all + result[name], 0)
   const writes = [`${formatCount(sum('acknowledged'), 'write')} acknowledged`, `${sum('inDoubt')} with unknown outcome`]
@@ -148,7 +148,7 @@ function batchHeading({ lot: batch, results }: BatchResult): string {
   )
 }
 
-function coverageSummary({ lot: batch, results }: BatchResult): string[] {
+function coverageSummary({ batch, results }: BatchResult): string[] {
   const { events, faults } = workloads[batch.workload]
   const formatCounts = (
     names: readonly string[],
@@ -169,7 +169,7 @@ function coverageSummary({ lot: batch, results }: BatchResult): string[] {
 }
 
 export function coverageTables(searchResult: BatchResult): string[] {
-  const { lot: batch, results } = searchResult
+  const { batch, results } = searchResult
   const { events, faults } = workloads[batch.workload]
   const row = (name: string, select: (result: SeedResponse) => number | undefined): string[] => [
     name,

@@ -54,8 +54,8 @@ export function formatSystemSummary(
   coverage: SearchCoverage
 ): string {
   const { search } = coverage
-  const outcome = searchResult.lots[0] as BatchResult<string, SystemSeedResult>
-  const { lot: batch, results, crashed } = outcome
+  const outcome = searchResult.batches[0] as BatchResult<string, SystemSeedResult>
+  const { batch, results, crashed } = outcome
   const count = countSeeds(results, crashed)
   const sum = (select: (result: SystemSeedResult) => number): number =>
     results.reduce((all, result) => all + select(result), 0)
@@ -72,7 +72,7 @@ export function formatSystemSummary(
     lines.push(
       wrapText(`${seedsText(violated.filter(other => other === guarantee).length)} violated "${guarantee}".`, 80)
     )
-  if (search?.told !== undefined) lines.push('', ...guidedLines(search.told))
+  if (search?.report !== undefined) lines.push('', ...guidedLines(search.report))
   if (singleResult !== undefined) {
     const commands = replayCommandsOf({ ...batch, seed: singleResult.seed }, singleResult)
     lines.push(
@@ -82,7 +82,7 @@ export function formatSystemSummary(
       ...commandLines(commands).slice(1)
     )
   }
-  const isPass = hasSearchPassed(searchResult) && search?.told === undefined
+  const isPass = hasSearchPassed(searchResult) && search?.report === undefined
   lines.push(
     ...inconclusiveLines(outcome),
     ...(isPass && singleResult === undefined ? ['', ...coverageLines(coverage)] : []),
@@ -157,7 +157,7 @@ const commandLines = ({ repeat, playground }: ReplayCommands): string[] => [
 ]
 
 /** Reports the first seed that was undecided, the first that was not deterministic, and the first that crashed. */
-function inconclusiveLines({ lot: batch, results, crashed }: BatchResult<string, SystemSeedResult>): string[] {
+function inconclusiveLines({ batch, results, crashed }: BatchResult<string, SystemSeedResult>): string[] {
   const repeat = (seed: number): string => `repeat it:     ${replayCommandsOf({ ...batch, seed }).repeat}`
   const unknown = results.filter(result => result.unknown !== undefined)
   const differing = results.find(({ violations, failure }) => violations.length > (failure === undefined ? 0 : 1))
@@ -175,7 +175,7 @@ function inconclusiveLines({ lot: batch, results, crashed }: BatchResult<string,
 
 function verdictOf(
   searchResult: SystemSearchResult,
-  { lot: batch, results, crashed }: BatchResult<string, SystemSeedResult>,
+  { batch, results, crashed }: BatchResult<string, SystemSeedResult>,
   search: GuidedSearchReport | undefined
 ): string {
   const count = countSeeds(results, crashed)
@@ -185,8 +185,8 @@ function verdictOf(
     ? `${search === undefined ? ' ' : '\n'}The search stopped early; ${planned} were planned.`
     : ''
   if (crashed.length > 0 || results.some(isFailing))
-    return `${search?.told !== undefined || results.some(({ violations }) => violations.length > 0) ? 'Failed' : 'No verdict'}: ${countSeeds(results.filter(isFailing), crashed)} of ${seedsText(count)} did not pass.${stopped}`
-  if (search?.told !== undefined) return `Failed: ${seedsText(count)} passed, but guided run ${search.runs} did not.`
+    return `${search?.report !== undefined || results.some(({ violations }) => violations.length > 0) ? 'Failed' : 'No verdict'}: ${countSeeds(results.filter(isFailing), crashed)} of ${seedsText(count)} did not pass.${stopped}`
+  if (search?.report !== undefined) return `Failed: ${seedsText(count)} passed, but guided run ${search.runs} did not.`
   if (searchResult.undecided !== undefined) return wrapText(`No verdict: ${searchResult.undecided}.`, 80)
   return `No invariant was violated in ${seedsText(count)}${search === undefined ? '' : ` and ${formatCount(search.runs, 'guided run')}`}.`
 }

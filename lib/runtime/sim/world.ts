@@ -438,7 +438,7 @@ export class World {
 
   onActorExited(address: string, incarnation: number, thread: SimThread, reason: string): void {
     if (this.#threadsByAddress.get(address) === thread) this.#threadsByAddress.delete(address)
-    this.trace.log(this.timeline.nowUs, address, 'ended', { life: incarnation, reason })
+    this.trace.log(this.timeline.nowUs, address, 'ended', { incarnation, reason })
     this.observerFeed?.ended(address, reason)
   }
 

@@ -146,10 +146,10 @@ t.test('--junit distinguishes violations, undecided seeds, crashed seeds, low co
     { ...passed, seed: 1, violations: [{ guarantee: 'a < b', excerpt: 'it was not' }] },
     { ...passed, seed: 2, unknown: 'too large' }
   ]
-  const lot = { workload: 'kv', seeds: [1, 2, 3, 4], twice: 1, options: { clients: 2 } }
-  const lots = [{ lot, results, crashed: [{ seed: 3, error: 'boom' }], rare: ['election'] }]
+  const batch = { workload: 'kv', seeds: [1, 2, 3, 4], twice: 1, options: { clients: 2 } }
+  const batches = [{ batch, results, crashed: [{ seed: 3, error: 'boom' }], rare: ['election'] }]
   await withJunit(report, async () => ({
-    searchResult: { lots, virtualMs: 0, processorMs: 0, tookMs: 0 },
+    searchResult: { batches, virtualMs: 0, processorMs: 0, tookMs: 0 },
     failureReports: [],
     commandOf: replayCommandOf
   }))

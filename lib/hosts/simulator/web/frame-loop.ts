@@ -20,7 +20,7 @@ let branch = 0
 export const createForwardingListener = (send: (message: FromWorld) => void): PlayerListener => ({
   onBatch: (records, nowUs) => send({ type: 'batch', records, nowUs, branch }),
   onSpeedChange: speed => send({ type: 'paced', speed }),
-  onStatus: text => send({ type: 'told', text }),
+  onStatus: text => send({ type: 'statusChanged', text }),
   onActions: deeds => send({ type: 'did', deeds, branch }),
   onOutline: outline => send({ type: 'outlined', outline, branch }),
   onActionResult: (id, answer) => send({ type: 'answered', id, answer })

@@ -72,7 +72,7 @@ class TraceSender {
     if (atUs < this.#lastProgressUs + progressIntervalUs) return
     this.#lastProgressUs = atUs
     const [done, total] = [atUs / 1_000_000, this.#durationMs / 1000].map(seconds => seconds.toFixed(0))
-    scope.postMessage({ type: 'told', text: `Running: ${done} of about ${total} s` })
+    scope.postMessage({ type: 'statusChanged', text: `Running: ${done} of about ${total} s` })
   }
 
   flush(nowUs: number): void {

@@ -111,7 +111,7 @@ class RecordingPlayer {
   }
 
   #sendStatus(text: string): void {
-    if (text !== this.#lastStatus) workerScope.postMessage({ type: 'told', text })
+    if (text !== this.#lastStatus) workerScope.postMessage({ type: 'statusChanged', text })
     this.#lastStatus = text
   }
 }

@@ -44,7 +44,7 @@ export type FromWorld =
       readonly branch: number
     }
   | { readonly type: 'paced'; readonly speed: number }
-  | { readonly type: 'told'; readonly text: string }
+  | { readonly type: 'statusChanged'; readonly text: string }
   | { readonly type: 'did'; readonly deeds: readonly PlannedAction[]; readonly branch: number }
   | { readonly type: 'outlined'; readonly outline: RunOutline; readonly branch: number }
   | { readonly type: 'answered'; readonly id: number; readonly answer: ActionResult }

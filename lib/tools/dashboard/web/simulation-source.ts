@@ -277,7 +277,7 @@ class SimulationSource implements DashboardSource, TimeControl, RunPair {
       case 'paced':
         if (message.speed > openingSpeedMax) this.#isOpening = false
         return listener.speedChanged(message.speed)
-      case 'told':
+      case 'statusChanged':
         this.#showsCatchUpStatus = false
         return listener.statusChanged(message.text)
       case 'did':
@@ -335,7 +335,7 @@ function simSource({ sim, view, spanUs, atUs }: SimLink): DashboardSource {
         listener.ended(`The simulation cannot run in this browser: ${event.message || 'its script did not load'}`)
       worker.onmessage = ({ data }: { readonly data: FromWorld }) => {
         if (data.type === 'batch') listener.records(data.records)
-        else if (data.type === 'told') listener.statusChanged(data.text)
+        else if (data.type === 'statusChanged') listener.statusChanged(data.text)
         else if (data.type === 'failed') listener.ended(data.reason)
         else if (data.type === 'over') {
           isOver = true

@@ -32,7 +32,7 @@ export interface SeedCrash {
 }
 
 export interface BatchResult<Name extends string = WorkloadName, Result extends RunVerdict = SeedResponse> {
-  readonly lot: SeedBatch<Name>
+  readonly batch: SeedBatch<Name>
   /** The results, sorted by seed. */
   readonly results: readonly Result[]
   readonly crashed: readonly SeedCrash[]
@@ -41,7 +41,7 @@ export interface BatchResult<Name extends string = WorkloadName, Result extends 
 }
 
 export interface SearchResult<Name extends string = WorkloadName, Result extends RunVerdict = SeedResponse> {
-  readonly lots: readonly BatchResult<Name, Result>[]
+  readonly batches: readonly BatchResult<Name, Result>[]
   readonly virtualMs: number
   /** The CPU time, summed over all threads. */
   readonly processorMs: number
@@ -67,17 +67,17 @@ export async function searchWorkloads(
   ...args: Parameters<typeof searchSeeds<WorkloadName, SeedResponse>>
 ): Promise<SearchResult> {
   const searchResult = await searchSeeds<WorkloadName, SeedResponse>(...args)
-  const hasFault = searchResult.lots.some(({ results }) =>
+  const hasFault = searchResult.batches.some(({ results }) =>
     results.some(({ inflicted }) => Object.values(inflicted).some(count => count > 0))
   )
-  const needsFault = searchResult.lots.some(({ lot }) => asksForFaults(lot.options))
+  const needsFault = searchResult.batches.some(({ batch }) => asksForFaults(batch.options))
   return {
     ...searchResult,
     undecided: searchResult.undecided ?? (needsFault && !hasFault ? noFaultMessage : undefined),
-    lots: searchResult.lots.map(batchResult => ({
+    batches: searchResult.batches.map(batchResult => ({
       ...batchResult,
       results: undecidedIfIdle(batchResult.results),
-      rare: findRareEvents(batchResult.lot, batchResult.results)
+      rare: findRareEvents(batchResult.batch, batchResult.results)
     }))
   }
 }
@@ -130,7 +130,7 @@ export async function searchSeeds<Name extends string, Result extends RunVerdict
   const { user, system } = process.cpuUsage(cpuAtStart)
   const virtualMs = runResults.flat().reduce((sum, result) => sum + result.virtualMs, 0)
   return {
-    lots: batches.map((batch, index) => summarizeBatch(batch, runResults[index] ?? [], crashed[index] ?? [])),
+    batches: batches.map((batch, index) => summarizeBatch(batch, runResults[index] ?? [], crashed[index] ?? [])),
     virtualMs,
     processorMs: (user + system) / 1000,
     tookMs: performance.now() - startedMs,
@@ -179,10 +179,10 @@ function summarizeBatch<Name extends string, Result extends RunVerdict>(
       results[results.indexOf(first)] = { ...first, violations: [...first.violations, violation] }
     }
   }
-  return { lot: batch, results, crashed: [...crashed].sort((a, b) => a.seed - b.seed), rare: [] }
+  return { batch, results, crashed: [...crashed].sort((a, b) => a.seed - b.seed), rare: [] }
 }
 
-export const hasSearchPassed = ({ lots: batches, undecided }: SearchResult<string, RunVerdict>): boolean =>
+export const hasSearchPassed = ({ batches, undecided }: SearchResult<string, RunVerdict>): boolean =>
   undecided === undefined &&
   batches.some(({ results }) => results.length > 0) &&
   batches.every(({ results, crashed, rare }) => crashed.length === 0 && rare.length === 0 && !results.some(isFailing))

@@ -60,7 +60,7 @@ const regressionBatches = regressions.flatMap(({ workload, seed, options }): See
   options === undefined ? [] : [{ workload, seeds: [seed], twice: 0, options }]
 )
 
-function assertBatchPassed(t: Test, { lot: batch, results, crashed, rare }: BatchResult): void {
+function assertBatchPassed(t: Test, { batch, results, crashed, rare }: BatchResult): void {
   const { workload, options } = batch
   const commandFor = (seed: number): string => replayCommandOf({ workload, seed, options })
   t.equal(results.length + crashed.length, batch.seeds.length, 'every seed has exactly one result')
@@ -69,17 +69,18 @@ function assertBatchPassed(t: Test, { lot: batch, results, crashed, rare }: Batc
     if (unknown !== undefined) t.fail(`${commandFor(seed)} is not decided: ${unknown}`)
   }
   for (const { seed, error } of crashed) t.fail(`${commandFor(seed)}: ${error}`)
-  for (const line of coverageTables({ lot: batch, results, crashed, rare })) t.comment(line)
+  for (const line of coverageTables({ batch, results, crashed, rare })) t.comment(line)
   t.strictSame(rare.map(formatRareEvent), [])
 }
 
 t.test('no seed violates a guarantee, runs are deterministic, and the seeds cover the intended events', async t => {
-  const {
-    lots: batches,
-    processorMs,
-    tookMs
-  } = await searchWorkloads(inlineRunner, moduleOf, [...names.map(batchOf), ...regressionBatches], () => {})
+  const { batches, processorMs, tookMs } = await searchWorkloads(
+    inlineRunner,
+    moduleOf,
+    [...names.map(batchOf), ...regressionBatches],
+    () => {}
+  )
   t.comment(`${Math.round(processorMs / 1000)} s of processor time, ${Math.round(tookMs / 1000)} s`)
   t.equal(batches.length, names.length + regressionBatches.length)
-  for (const result of batches) await t.test(result.lot.workload, async t => assertBatchPassed(t, result))
+  for (const result of batches) await t.test(result.batch.workload, async t => assertBatchPassed(t, result))
 })

@@ -80,7 +80,7 @@ const runSearch = (batch: SeedBatch, runSeed: (seed: number, attempt: number) =>
 t.test('a seed search passes if all seeds cover the required events', async t => {
   const all = await runSearch(batchOf(200, { twice: 20 }), seed => resultOf(seed))
   t.ok(hasSearchPassed(all))
-  t.equal(all.lots[0]?.results.length, 200, 'seeds that ran twice are counted once')
+  t.equal(all.batches[0]?.results.length, 200, 'seeds that ran twice are counted once')
   t.equal(all.virtualMs, 220 * 3_600_000)
   t.match(formatSummary(all, []), /200 seeds, 9d4h of virtual time/)
   t.match(formatSummary(all, []), /No guarantee was violated in 200 seeds/)
@@ -99,7 +99,7 @@ t.test('a stopped search reports the seeds that it completed', async t => {
     },
     () => done >= 30
   )
-  t.equal(outcome.lots[0]?.results.length, 30)
+  t.equal(outcome.batches[0]?.results.length, 30)
   t.match(formatSummary(outcome, []), /^30 seeds/)
 })
 
@@ -116,7 +116,7 @@ t.test('a search of at least 20 seeds fails if fewer than a tenth of them reach 
     const outcome = await runSearch(batchOf(count), seed =>
       resultOf(seed, seed <= seedsWithEvent ? {} : { events: without })
     )
-    t.strictSame(outcome.lots[0]?.rare, rare, `${seedsWithEvent} of ${count}`)
+    t.strictSame(outcome.batches[0]?.rare, rare, `${seedsWithEvent} of ${count}`)
     t.equal(hasSearchPassed(outcome), rare.length === 0)
     if (rare.length > 0)
       t.match(formatSummary(outcome, []), /too rare: election occurs in less than 10 % of seeds\n.*No verdict/s)
@@ -133,7 +133,10 @@ t.test('a search of at least 100 seeds fails if a fault kind is almost never inj
     [99, []],
     [100, ['corrupt']]
   ] as const)
-    t.strictSame((await runSearch(batchOf(count), seed => resultOf(seed, { inflicted: without }))).lots[0]?.rare, rare)
+    t.strictSame(
+      (await runSearch(batchOf(count), seed => resultOf(seed, { inflicted: without }))).batches[0]?.rare,
+      rare
+    )
 })
 
 t.test('the summary reports violations, undecided seeds, nondeterminism and crashes', async t => {
