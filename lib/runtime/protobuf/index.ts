@@ -8,13 +8,4 @@ export {
   type WireField,
   type WireType
 } from './codec.js'
-export {
-  longToNumber,
-  type ProtobufReader,
-  type ProtobufWriter,
-  readProtobuf,
-  toLong,
-  toWellFormed,
-  WireFormatError,
-  writeProtobuf
-} from './wire.js'
+export { WireFormatError } from './wire-format-error.js'

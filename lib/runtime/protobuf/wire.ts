@@ -2,13 +2,9 @@
 
 import type { Long, Reader, Writer } from 'protobufjs/light.js'
 import protobuf from 'protobufjs/light.js'
+import { WireFormatError } from './wire-format-error.js'
 
 export type { Reader as ProtobufReader, Writer as ProtobufWriter }
-
-/** The bytes are not a valid protobuf message. */
-export class WireFormatError extends Error {
-  override readonly name = 'WireFormatError'
-}
 
 /** Calls `read` with a reader of the bytes. Whatever it throws becomes a `WireFormatError`. */
 export function readProtobuf<T>(bytes: Uint8Array, read: (reader: Reader) => T): T {

@@ -920,6 +920,10 @@ export const otherEntryPoints: Readonly<
     files: ['index', 'seed-pool', 'links/codec'],
     reason: 'only the seed pool may load piscina, and seed runners need nothing else but the codec'
   },
+  'lib/runtime/protobuf': {
+    files: ['index', 'wire'],
+    reason: 'the published types reach the index, and users do not have the types of protobufjs'
+  },
   ...Object.fromEntries(
     Object.keys(layout)
       .filter(folder => folder.endsWith('/node'))

@@ -7,13 +7,13 @@
 
 import { resourcesPort } from '../../../../io/resources/index.js'
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
+import { WireFormatError } from '../../../../runtime/protobuf/index.js'
 import {
   type ProtobufReader,
   type ProtobufWriter,
   readProtobuf,
-  WireFormatError,
   writeProtobuf
-} from '../../../../runtime/protobuf/index.js'
+} from '../../../../runtime/protobuf/wire.js'
 import { assert } from '../../../../runtime/std/index.js'
 import { type Gates, versionedResourceName, versionOf } from '../../../feature-gates/index.js'
 import { errors, type Json, type ListMeta } from '../../../object/index.js'

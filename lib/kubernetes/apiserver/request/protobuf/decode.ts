@@ -2,7 +2,7 @@
 //
 // Unknown fields are skipped, as protobuf requires. Malformed input throws an error.
 
-import { longToNumber, type ProtobufReader } from '../../../../runtime/protobuf/index.js'
+import { longToNumber, type ProtobufReader } from '../../../../runtime/protobuf/wire.js'
 import { encodeBase64 } from '../../../../runtime/std/index.js'
 import { formatMicroTime, formatTime, type Json, parseJson, setOwn } from '../../../object/index.js'
 import type { FieldDescriptor, MessageDescriptor } from './messages.js'

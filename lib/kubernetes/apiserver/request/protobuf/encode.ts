@@ -1,7 +1,7 @@
 // Encodes an object into the same bytes as upstream's generated marshallers. Fields are ordered by number and maps by
 // key, and a field that is not a pointer in Go is written even if it is empty.
 
-import { type ProtobufWriter, toLong, toWellFormed } from '../../../../runtime/protobuf/index.js'
+import { type ProtobufWriter, toLong, toWellFormed } from '../../../../runtime/protobuf/wire.js'
 import { parseTime } from '../../../object/index.js'
 import type { FieldDescriptor, MessageDescriptor } from './messages.js'
 
