@@ -120,7 +120,11 @@ const inputs = {
     ...study,
     vary: { 'secret/db.stringData.PW': [`${mark}-object`], 'steps[1].with.stringData.NEW': [`${mark}-vary`] }
   },
-  'app.yaml': { apiVersion: 'v1', kind: 'List', items: [secret, deployment('crashes', crashes)] },
+  'app.yaml': {
+    apiVersion: 'v1',
+    kind: 'List',
+    items: [secret, deployment('crashes', { ...crashes, readinessProbe: { tcpSocket: { port: 1 } } })]
+  },
   'simulated-app.yaml': {
     apiVersion: 'v1',
     kind: 'List',
