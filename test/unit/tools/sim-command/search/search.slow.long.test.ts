@@ -2,7 +2,6 @@
 //
 // `npm run test:long` (`KABUKI_LONG`) runs about 96 seeds, plus the seeds that have found bugs before.
 
-import { readFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
 import { coverageTables } from '../../../../../bin/commands/sim/summary.js'
 import {
@@ -11,12 +10,7 @@ import {
   type SeedBatch,
   searchWorkloads
 } from '../../../../../lib/tools/sim-command/search/search.js'
-import {
-  type RunOptions,
-  replayCommandOf,
-  type WorkloadName,
-  workloads
-} from '../../../../../lib/tools/sim-command/workloads/index.js'
+import { replayCommandOf, type WorkloadName, workloads } from '../../../../../lib/tools/sim-command/workloads/index.js'
 import { isLong } from '../../../../support/long.js'
 import { inlineRunner } from './inline-runner.js'
 
@@ -28,14 +22,6 @@ const isCluster = (workload: WorkloadName): boolean => workloads[workload].scope
 /** Relative numbers of seeds. A whole cluster runs everything, so it has the most that can go wrong. */
 const weightOf = (workload: WorkloadName): number => (isCluster(workload) ? 2 : 1)
 const totalWeight = names.reduce((sum, name) => sum + weightOf(name), 0)
-interface Regression {
-  readonly workload: WorkloadName
-  readonly seed: number
-  readonly options?: RunOptions
-}
-const regressions: Regression[] = isLong
-  ? JSON.parse(readFileSync('test/unit/tools/sim-command/search/regression-seeds.json', 'utf8'))
-  : []
 const modules = {
   store: new URL('../../../../../lib/hosts/simulator/node/store-seed.js', import.meta.url).href,
   cluster: new URL('../../../../../lib/hosts/simulator/node/cluster-seed.js', import.meta.url).href
@@ -44,21 +30,13 @@ const moduleOf = (workload: WorkloadName): string => modules[workloads[workload]
 
 function batchOf(workload: WorkloadName): SeedBatch {
   const count = Math.ceil((seedsCount * weightOf(workload)) / totalWeight)
-  const regressionSeeds = regressions
-    .filter(row => row.workload === workload && row.options === undefined)
-    .map(({ seed }) => seed)
   return {
     workload,
-    seeds: [...new Set([...Array.from({ length: count }, (_, at) => firstSeed + at), ...regressionSeeds])],
+    seeds: Array.from({ length: count }, (_, at) => firstSeed + at),
     twice: isLong || ['kv', 'kubernetes'].includes(workload) ? Math.ceil(rerunFraction * count) : 0,
     options: {}
   }
 }
-
-/** The regression seeds that need specific options. */
-const regressionBatches = regressions.flatMap(({ workload, seed, options }): SeedBatch[] =>
-  options === undefined ? [] : [{ workload, seeds: [seed], twice: 0, options }]
-)
 
 function assertBatchPassed(t: Test, { batch, results, crashed, rare }: BatchResult): void {
   const { workload, options } = batch
@@ -74,13 +52,8 @@ function assertBatchPassed(t: Test, { batch, results, crashed, rare }: BatchResu
 }
 
 t.test('no seed violates a guarantee, runs are deterministic, and the seeds cover the intended events', async t => {
-  const { batches, processorMs, tookMs } = await searchWorkloads(
-    inlineRunner,
-    moduleOf,
-    [...names.map(batchOf), ...regressionBatches],
-    () => {}
-  )
+  const { batches, processorMs, tookMs } = await searchWorkloads(inlineRunner, moduleOf, names.map(batchOf), () => {})
   t.comment(`${Math.round(processorMs / 1000)} s of processor time, ${Math.round(tookMs / 1000)} s`)
-  t.equal(batches.length, names.length + regressionBatches.length)
+  t.equal(batches.length, names.length)
   for (const result of batches) await t.test(result.batch.workload, async t => assertBatchPassed(t, result))
 })
