@@ -1,6 +1,6 @@
 // Runs consecutive seeds of every workload. Each gets one seed by default, and `KABUKI_SIM_SEEDS` sets their total.
 //
-// `npm run test:long` (`KABUKI_LONG`) runs about 96 seeds, plus the seeds that have found bugs before.
+// `npm run test:long` (`KABUKI_LONG`) runs about 96 seeds.
 
 import t, { type Test } from 'tap'
 import { coverageTables } from '../../../../../bin/commands/sim/summary.js'
