@@ -128,10 +128,10 @@ t.test('a search of at least 20 seeds fails if fewer than a tenth of them reach 
 })
 
 t.test('a search of at least 100 seeds fails if a fault kind is almost never injected', async t => {
-  const without = { ...counts(faults), corrupt: 0 }
+  const without = { ...counts(faults), 'corrupt-disk': 0 }
   for (const [count, rare] of [
     [99, []],
-    [100, ['corrupt']]
+    [100, ['corrupt-disk']]
   ] as const)
     t.strictSame(
       (await runSearch(batchOf(count), seed => resultOf(seed, { inflicted: without }))).batches[0]?.rare,
@@ -168,7 +168,7 @@ t.test('the summary of a run without a successful write says what to change, wit
 t.test('a failing seed is written to files, and each search is appended to the record file', async t => {
   const directory = mkdtempSync(path.join(tmpdir(), 'kabuki-'))
   t.teardown(() => rmSync(directory, { recursive: true }))
-  const strike = { number: 3, atMs: 2500, kind: 'isolate', faults: [], lastsMs: 40 }
+  const strike = { number: 3, atMs: 2500, kind: 'cut', fault: { action: 'cut', targets: ['m0'], forMs: 40 } }
   const failing = resultOf(7, { violations: [{ guarantee: 'all is well', excerpt: 'it was not' }], strikes: [strike] })
   const outcome = await runSearch(batchOf(1, { seeds: [7] }), () => failing)
   const small = { workload: 'kv', seed: 7, options: { forMs: 1000, strikes: [3] } } as const
@@ -195,7 +195,7 @@ t.test('a failing seed is written to files, and each search is appended to the r
   )
   t.match(
     text,
-    /violated: all is well\n {4}it was not\nfaults \(numbered for --strikes\):\n {4}3: isolate at 2500 ms for 40 ms/
+    /violated: all is well\n {4}it was not\nfaults \(numbered for --strikes\):\n {4}3: at 2500 ms: cut m0 --for 40ms/
   )
   for (const file of files) t.match(text, `see ${file}`)
   const recordPath = path.join(directory, 'record.md')
