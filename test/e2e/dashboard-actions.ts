@@ -84,8 +84,10 @@ export async function testDashboardActions(t: Test, cluster: TestCluster, tab: P
       await press('Stop')
       await tab.getByText('interrupted before the verdict').waitFor()
       await until('the experiment has cleaned up', async () => (await listLeftovers()).length === 0)
-      await cluster.kubectlOk('create', 'configmap', 'go-on')
       await run(experimentYaml('visitor'))
+      await tab.getByText('Running: wait for configmap/go-on').waitFor()
+      await cluster.kubectl('delete', 'secret', 'none') // The experiment passes only if its rule has fired.
+      await cluster.kubectlOk('create', 'configmap', 'go-on')
       await tab.getByText(/^Passed after/).waitFor()
       t.strictSame(await listLeftovers(), [])
     }
