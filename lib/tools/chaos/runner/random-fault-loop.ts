@@ -154,6 +154,12 @@ export class LiveRun {
     else this.excused.push(violation)
   }
 
+  /** Reports a missed bound that does not count. A disturbance of the run is then the likeliest reason. */
+  async #excuse(violation: LiveRun['violations'][number]): Promise<void> {
+    this.#disturbance ??= await this.#findDisturbance({ fromMs: this.#startedMs, untilMs: performance.now() })
+    this.excused.push(violation)
+  }
+
   /** A missed bound is never excused if the outages that overlap no disturbance are enough to miss it. */
   async #checkBounds({ probe, stats }: ExperimentProber): Promise<void> {
     const report = stats.report()
@@ -163,9 +169,11 @@ export class LiveRun {
     for (const [index, { name, detail, result }] of checkProbeBounds(probe, 0, report).entries()) {
       const doubt = doubts[index]?.[0]
       if (doubt !== undefined) this.#undecidedBound ??= `${name}: ${doubt}`
-      if (doubt !== undefined || result !== 'failed') continue
-      if (certain[index]?.result === 'failed') this.violations.push({ guarantee: name, excerpt: detail })
-      else await this.#addTimeout({ guarantee: name, excerpt: detail }, this.#startedMs)
+      if (result !== 'failed') continue
+      const violation = { guarantee: name, excerpt: detail }
+      if (doubt !== undefined) await this.#excuse(violation)
+      else if (certain[index]?.result === 'failed') this.violations.push(violation)
+      else await this.#addTimeout(violation, this.#startedMs)
     }
   }
 
