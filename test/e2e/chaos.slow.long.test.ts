@@ -129,6 +129,15 @@ t.test('a bound has no verdict if the faults fell between the calls of its probe
   t.match(JSON.parse(stdout).undecided, /^no verdict: service\/web answers at least 10%: /)
 })
 
+t.test('a node that the user has cordoned violates no guarantee', { timeout: timeoutMs }, async t => {
+  const cluster = await TestCluster.up({ args: ['--nodes', '2', '--stores', '1'] })
+  t.teardown(() => cluster.end())
+  await cluster.kubectlOk('cordon', 'worker-2')
+  const { stdout } = await cluster.kabuki('chaos', 'run', '--for=2s', '--faults=slow', '--seed=1', '-o', 'json')
+  const { violations, excused } = JSON.parse(stdout)
+  t.strictSame([...violations, ...excused], [])
+})
+
 t.test(
   'an interrupted chaos run heals its faults and deletes its namespace',
   { timeout: 120_000, skip: skipUnlessLong },

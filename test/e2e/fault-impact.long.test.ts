@@ -102,7 +102,7 @@ t.test('commands report the impact of faults on a cluster with a workload', { sk
 
   await t.test('`chaos run` fails if a Deployment has not recovered afterwards', async t => {
     await cluster.kubectlOk('cordon', 'worker-1', 'worker-2')
-    const run = chaos('run --probe service/web --faults slow --for 10s --seed 1')
+    const run = chaos('run --no-check --probe service/web --faults slow --for 10s --seed 1')
     await until('the first fault is active', async () => Object.keys((await cluster.status()).slowMs ?? {}).length > 0)
     await cluster.kubectlOk('delete', 'pods', '--all')
     const { code, report } = await run

@@ -251,7 +251,8 @@ export class ChaosRound {
     const state = lists as unknown as ClusterState
     // Ignore terminated pods. A pod that its kubelet evicted or shut down stays in the API for inspection.
     const activePods = state.pods.filter(({ status }) => status?.phase !== 'Failed' && status?.phase !== 'Succeeded')
-    return firstLines(findConvergenceProblems({ ...state, pods: activePods }, this.#options.nodes), 20).join('\n')
+    const relevant = { ...state, nodes: state.nodes.map(withoutCordon), pods: activePods }
+    return firstLines(findConvergenceProblems(relevant, this.#options.nodes), 20).join('\n')
   }
 
   /**
@@ -297,4 +298,10 @@ export class ChaosRound {
       await sleep(pollMs)
     }
   }
+}
+
+/** No fault cordons a node, so that taint is the user's. */
+function withoutCordon(node: ClusterState['nodes'][number]): ClusterState['nodes'][number] {
+  const taints = node.spec?.taints?.filter(({ key }) => key !== 'node.kubernetes.io/unschedulable') ?? []
+  return { ...node, spec: { ...node.spec, taints } }
 }
