@@ -32,6 +32,7 @@ async function main(args: readonly string[]): Promise<void> {
   if (ignored.length > 0) log(`ignoring flags that have no effect: ${ignored.map(name => `--${name}`).join(', ')}`)
   const gates = readFeatureGates(flags, log)
   const cluster = await Cluster.start({
+    timing: 'quick',
     ...options,
     ...gates,
     ...(await resolveStore(flags)),

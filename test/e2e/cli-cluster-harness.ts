@@ -101,7 +101,9 @@ export class TestCluster {
       uid === undefined
         ? { env: { ...process.env, ...env } }
         : { uid, gid: uid, env: { PATH: process.env.PATH, HOME: dataDir, ...env } }
-    const child = spawn(process.execPath, [command, 'up', '--data-dir', dataDir, '--port', String(port), ...args], {
+    // A test that depends on Kubernetes' timing asks for it in `args`.
+    const flags = ['--data-dir', dataDir, '--port', String(port), '--timing', 'quick', ...args]
+    const child = spawn(process.execPath, [command, 'up', ...flags], {
       stdio: ['ignore', 'pipe', 'pipe'],
       ...options
     })

@@ -49,8 +49,9 @@ export async function findOrStartTarget(
 
 /** The defaults are those of `kabuki up`. */
 export function withDefaults(config: StartOptions): StartOptions {
-  const { nodes, stores, historyMs } = defaultClusterConfig
-  return { nodes, historyMs, ...(config.etcd === undefined && { stores }), pagePort: dashboardPortFirst, ...config }
+  const { timing, nodes, stores, historyMs } = defaultClusterConfig
+  const store = config.etcd === undefined && { stores }
+  return { timing, nodes, historyMs, ...store, pagePort: dashboardPortFirst, ...config }
 }
 
 export async function startTarget(config: StartOptions, { seed, signal, keep }: TargetOptions): Promise<TargetCluster> {

@@ -5,7 +5,8 @@ import { isInnerProcess } from '../../../lib/hosts/threads/namespaces/index.js'
 import {
   electionTimeoutRangeMs,
   heartbeatIntervalRangeMs,
-  leaderElectionRangeMs
+  leaderElectionRangeMs,
+  timingNames
 } from '../../../lib/kubernetes/topology/index.js'
 import {
   dataDirOption,
@@ -84,6 +85,11 @@ function addClusterOptions(up: Command): void {
       '--metrics-port <port>',
       'serve the control plane’s metrics and health checks, on four ports per machine starting with this one',
       port
+    )
+    .addOption(
+      new Option('--timing <name>', 'quick lifts Kubernetes’ rate limits, and shortens its timeouts and back-offs')
+        .choices(timingNames)
+        .default('kubernetes')
     )
     .option('--time-scale <x>', 'speed of the cluster’s clock, up to 60 times real time', parseTimeScale, 1)
     .option('--seed <n>', 'seed for the components’ random choices', integerParser(0, 2 ** 32 - 1))

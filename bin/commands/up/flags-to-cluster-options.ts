@@ -6,7 +6,7 @@ import { cacheBytesMaxOf } from '../../../lib/containers/image-store/index.js'
 import { type ClusterOptions, checkMounts, versionToStart } from '../../../lib/hosts/threads/index.js'
 import type { BooleanSettings, KubernetesVersion } from '../../../lib/kubernetes/feature-gates/index.js'
 import type { ProxyMode } from '../../../lib/kubernetes/proxy/index.js'
-import { nodesMax } from '../../../lib/kubernetes/topology/index.js'
+import { nodesMax, type TimingName } from '../../../lib/kubernetes/topology/index.js'
 import { readApiserverSettings } from '../../settings/apiserver-security-settings.js'
 import { settingFlags } from '../../settings/shared-apiserver-flags.js'
 import { readTokenFile } from '../../settings/token-file.js'
@@ -18,6 +18,7 @@ import { parseModuleImages } from './parse-image-flag.js'
 const standInNodesMax = nodesMax['stand-in']
 
 export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions {
+  readonly timing: TimingName
   readonly nodes: number
   readonly zones?: readonly string[]
   readonly stores: number
@@ -138,6 +139,7 @@ async function readSchedulerOptions(
 }
 
 const basicOptionsOf = (options: UpOptions): ClusterOptions => ({
+  timing: options.timing,
   nodes: options.nodes,
   ...(options.zones === undefined ? {} : { zones: options.zones }),
   stores: options.stores,

@@ -95,7 +95,7 @@ function parse(args: readonly string[]): UpOptions {
   const command = new Command('startCluster').helpOption(false).exitOverride()
   command.configureOutput({ writeErr: () => undefined })
   addOptions(command)
-  for (const [name, value] of Object.entries({ nodes: 1, stores: 1, pagePort: undefined }))
+  for (const [name, value] of Object.entries({ timing: 'quick', nodes: 1, stores: 1, pagePort: undefined }))
     command.setOptionValueWithSource(name, value, 'default')
   try {
     command.parse(args, { from: 'user' })

@@ -17,6 +17,7 @@ import {
   type Outcome,
   openWithKeepAlive,
   type Source,
+  sleep,
   unattributed
 } from '../../runtime/actor/index.js'
 import { escapeForYaml } from '../../runtime/std/index.js'
@@ -37,6 +38,7 @@ import { BackOff } from './back-off.js'
 import { causesOfFailure } from './failed-requests.js'
 import { formatQuery, type ObjectName, type Query, type Resource, resourcePath, resources } from './resource.js'
 import { type ApiError, type ApiResult, failed, isStatus, ok, statusError, transportError } from './result.js'
+import { noRateLimit, type RateLimit, TokenBucket } from './token-bucket.js'
 import type { WriteTracker } from './unobserved-write-tracker.js'
 
 /** The subset of the actor context that the client library needs. */
@@ -47,6 +49,11 @@ export type ClientContext = Pick<
 type ClockMembers = 'nowMs' | 'skippedMs' | 'realMs' | 'clusterMs'
 type HistoryMembers = 'attribution' | 'keepsHistory' | 'record' | 'recordDecision' | 'onInspect'
 
+export interface ClientTiming extends RateLimit {
+  /** The longest wait of an informer after a failure, before its jitter. */
+  readonly informerBackOffMsMax: number
+}
+
 /** These options apply to all informers that use a client. */
 export interface SharedInformerOptions {
   /**
@@ -56,6 +63,8 @@ export interface SharedInformerOptions {
   readonly startsFromCache?: boolean
   /** Retries within a second or two. It is for tools that observe the cluster, and are not part of it. */
   readonly skipsBackOff?: boolean
+  /** Without a rate, requests are not limited. Watches never are, as in client-go. */
+  readonly timing?: Partial<ClientTiming> | undefined
 }
 
 export interface ApiClientOptions extends SharedInformerOptions {
@@ -160,26 +169,39 @@ const retryLimits = { baseMs: 5, maxMs: 100 }
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
+interface Connection {
+  serverIndex: number
+  readonly lastContactMs: Map<ApiRef, number>
+  /** The servers that have sent nothing since a liveness probe that is in flight, or has failed. */
+  readonly probes: Map<ApiRef, 'pending' | 'failed'>
+}
+
 export class ApiClient {
   readonly #ctx: ClientContext
   readonly #options: ApiClientOptions
   readonly #keepAlive: KeepAlive
-  readonly #lastContactMs = new Map<ApiRef, number>()
-  /** The servers that have sent nothing since a liveness probe that is in flight, or has failed. */
-  readonly #probes = new Map<ApiRef, 'pending' | 'failed'>()
-  #serverIndex = 0
+  readonly #bucket: TokenBucket
+  #connection: Connection = { serverIndex: 0, lastContactMs: new Map(), probes: new Map() }
 
   constructor(ctx: ClientContext, options: ApiClientOptions) {
     this.#ctx = ctx
     this.#options = options
+    this.#bucket = new TokenBucket({ ...noRateLimit, ...options.timing })
     const failsOver = options.apiservers.length > 1 && options.keepsConnection !== true
     this.#keepAlive = { pingIntervalMs, silenceMsMax: failsOver ? failoverTimeoutMs : connectionTimeoutMs }
+  }
+
+  /** Returns a client with a rate limit of its own, by default an equal one. Both use the same connection. */
+  withOwnRateLimit(limit: RateLimit = this.#bucket.limit): ApiClient {
+    const client = new ApiClient(this.#ctx, { ...this.#options, timing: { ...this.#options.timing, ...limit } })
+    client.#connection = this.#connection
+    return client
   }
 
   /** The API server that the next request goes to. */
   get apiserver(): ApiRef {
     const { apiservers } = this.#options
-    return apiservers[this.#serverIndex % apiservers.length] as ApiRef
+    return apiservers[this.#connection.serverIndex % apiservers.length] as ApiRef
   }
 
   get apiserverCount(): number {
@@ -192,13 +214,13 @@ export class ApiClient {
 
   /** Reports that an API server does not respond, so that the next request goes to another one. */
   reportFailure(apiserver: ApiRef): void {
-    if (this.apiserver === apiserver) this.#serverIndex++
+    if (this.apiserver === apiserver) this.#connection.serverIndex++
   }
 
   /** Records that an API server has just sent a response or a watch event. */
   recordContact(apiserver: ApiRef): void {
-    this.#lastContactMs.set(apiserver, this.#ctx.nowMs)
-    this.#probes.delete(apiserver)
+    this.#connection.lastContactMs.set(apiserver, this.#ctx.nowMs)
+    this.#connection.probes.delete(apiserver)
   }
 
   /**
@@ -208,22 +230,23 @@ export class ApiClient {
    * fails, the others learn it at their next check.
    */
   *isAlive(apiserver: ApiRef, recentMs: number): Flow<boolean> {
-    if (this.#ctx.nowMs - (this.#lastContactMs.get(apiserver) ?? Number.NEGATIVE_INFINITY) < recentMs) return true
-    if (this.#probes.has(apiserver)) return this.#probes.get(apiserver) === 'pending'
+    if (this.#ctx.nowMs - (this.#connection.lastContactMs.get(apiserver) ?? Number.NEGATIVE_INFINITY) < recentMs)
+      return true
+    if (this.#connection.probes.has(apiserver)) return this.#connection.probes.get(apiserver) === 'pending'
     const request = { method: 'GET', path: pingPath } as const
-    this.#probes.set(apiserver, 'pending')
+    this.#connection.probes.set(apiserver, 'pending')
     let outcome: Outcome<ApiResponse>
     try {
       outcome = yield* ask(apiserver, livezTimeoutMs, 'request', request)
     } finally {
-      this.#probes.delete(apiserver) // The caller may have been cancelled.
+      this.#connection.probes.delete(apiserver) // The caller may have been cancelled.
     }
     if (outcome.ok) {
       this.recordContact(apiserver)
       return true
     }
-    this.#probes.set(apiserver, 'failed')
-    this.#lastContactMs.delete(apiserver)
+    this.#connection.probes.set(apiserver, 'failed')
+    this.#connection.lastContactMs.delete(apiserver)
     this.reportFailure(apiserver)
     return false
   }
@@ -356,6 +379,7 @@ export class ApiClient {
       ...(why === unattributed ? {} : { why }),
       ...(body === undefined ? {} : { body: encoder.encode(serializeBody(body, contentType)) })
     }
+    yield* this.#waitForToken() // As in client-go, this wait does not count toward the timeout.
     const result = yield* this.#sendWithRetries(request, options.timeoutMs ?? this.#options.timeoutMs, options)
     return result as ApiResult<V>
   }
@@ -401,6 +425,11 @@ export class ApiClient {
     const error = failureToApiError(opened.error)
     if (this.#hasLostConnection(apiserver, opened.error) || hasLostStore(error)) this.reportFailure(apiserver)
     return failed(error)
+  }
+
+  *#waitForToken(): Flow<void> {
+    const delayMs = this.#bucket.reserve(this.#ctx.nowMs)
+    if (delayMs > 0) yield* sleep('monotonic', delayMs)
   }
 
   *#recordWrite<T extends ApiObject>(
@@ -474,7 +503,7 @@ export class ApiClient {
 
   #hasLostConnection(apiserver: ApiRef, failure: Failure): boolean {
     if (failure.code !== 'timeout' || this.#options.keepsConnection !== true) return isTransportFailure(failure)
-    const contactMs = this.#lastContactMs.get(apiserver)
+    const contactMs = this.#connection.lastContactMs.get(apiserver)
     return contactMs === undefined || this.#ctx.nowMs - contactMs >= connectionTimeoutMs
   }
 

@@ -2,7 +2,7 @@
 // leader election and an event recorder.
 
 export { deletionOf, lastChangeOf, lastChangeOfNamed } from '../aspects/index.js'
-export { ApiClient, type ClientContext } from './api-client.js'
+export { ApiClient, type ClientContext, type ClientTiming } from './api-client.js'
 export type { ApiProtocol, ApiRef, ApiRequest, ApiResponse } from './api-protocol.js'
 export { BackOff } from './back-off.js'
 export { EventRecorder, referenceOf } from './event-recorder.js'
@@ -38,6 +38,7 @@ export {
   ok,
   statusError
 } from './result.js'
+export { noRateLimit, type RateLimit, TokenBucket } from './token-bucket.js'
 export { WriteTracker } from './unobserved-write-tracker.js'
 export { decodeWatchEvents, type WatchEvent } from './watch-decoder.js'
 export { type QueueObserver, type QueueOptions, WorkQueue } from './work-queue.js'

@@ -5,10 +5,13 @@ import type { ApiserverSettings, StaticToken } from '../apiserver/index.js'
 import { type BooleanSettings, defaultVersion, type KubernetesVersion } from '../feature-gates/index.js'
 import type { ProxyMode } from '../proxy/index.js'
 import type { UserPlugin } from '../scheduler/index.js'
+import type { TimingName } from './timing.js'
 import type { ModuleImage } from './user-images.js'
 
 export interface ClusterConfig {
   readonly kubernetesVersion: KubernetesVersion
+  /** `quick` lifts the rate limits, and shortens timeouts and back-offs. An option that sets one value overrides it. */
+  readonly timing: TimingName
   readonly nodes: number
   /** The resources of each initial node that differ from the default, such as `{ cpu: '32' }`. */
   readonly nodeCapacity?: Readonly<Record<string, string>> | undefined
@@ -121,6 +124,7 @@ export interface ClusterConfig {
 
 export const defaultClusterConfig: ClusterConfig = {
   kubernetesVersion: defaultVersion,
+  timing: 'kubernetes',
   nodes: 3,
   nodeCapacity: undefined,
   zones: [],

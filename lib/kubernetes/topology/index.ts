@@ -27,6 +27,7 @@ export {
 export { proberArgsOf } from './prober.js'
 export { networkedEnvironment, simulatedEnvironment } from './settings-provided-by-host.js'
 export { electionTimeoutRangeMs, heartbeatIntervalRangeMs, storeTimingError } from './store-timing.js'
+export { type TimingName, timingNames } from './timing.js'
 export type { ActorArgsByName, ChildSpec, ClusterTopology, MachineSpec } from './topology.js'
 export {
   buildTopology,

@@ -43,6 +43,7 @@ import {
 import type { ClusterEnvironment } from './settings-provided-by-host.js'
 import { inMainThread, mainThread, threadGroupOf, withSharedThread } from './shared-threads.js'
 import { storeTimingOf } from './store-timing.js'
+import { timingOf } from './timing.js'
 import { type AddedController, controllerMachine } from './user-controllers.js'
 
 export type { ChildSpec }
@@ -262,6 +263,7 @@ function controllerManagerArgs(config: ClusterConfig, environment: ClusterEnviro
   // other machines.
   const hasPods = hasNodes(config, environment) || environment.isAdvertised === true || isSharedCluster(config)
   const options: Partial<ControllerOptions> = {
+    ...timingOf(config).controllers,
     ...nodeTiming(config),
     gates: withGateDefaults(config),
     // A cluster without nodes has no pod network.

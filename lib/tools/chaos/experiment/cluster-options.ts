@@ -5,7 +5,8 @@ import { isMap } from '../../../kubernetes/object/index.js'
 import {
   electionTimeoutRangeMs,
   heartbeatIntervalRangeMs,
-  leaderElectionRangeMs
+  leaderElectionRangeMs,
+  timingNames
 } from '../../../kubernetes/topology/index.js'
 
 export interface ClusterOption {
@@ -47,6 +48,7 @@ const [connectsOutside, admitsLocalUsers] = [
 
 export const clusterOptions = {
   kubernetesVersion: { type: 'version', simulator: 'always' },
+  timing: { type: timingNames, simulator: 'always' },
   nodes: { type: { min: 0, max: 100 }, simulator: 'always' },
   nodeCapacity: { type: 'map', simulator: 'validated' },
   zones: { type: 'list', simulator: 'always' },
