@@ -7,6 +7,9 @@ const leasePath = (component: string) => `/apis/coordination.k8s.io/v1/namespace
 const leaseOf = (cluster: Cluster, component: string) => cluster.get(leasePath(component)).spec
 const withStandbys = { nodes: 0, stores: 1, schedulers: 2, controllerManagers: 2 }
 
+/** A candidate reads the Lease at least this often. */
+const attemptSMax = 4.4
+
 for (const component of ['controller-manager', 'scheduler'])
   t.test(`a restarted ${component} has a new identity, and waits for its old Lease`, async t => {
     const cluster = new Cluster({ nodes: 0, stores: 1 })
@@ -14,14 +17,14 @@ for (const component of ['controller-manager', 'scheduler'])
     const first = holder()
     cluster.inject('kill', first)
     const seconds = cluster.until('the Lease has a new holder', () => holder() !== first)
-    t.ok(seconds >= 15 && seconds <= 17, `${seconds} s`)
+    t.ok(seconds >= 15 && seconds <= 15 + attemptSMax + 1, `${seconds} s`)
     t.equal(leaseOf(cluster, component).leaseTransitions, 1)
 
     const second = holder()
     cluster.inject('kill', second) // A holder's identity is also a target.
     cluster.wait(2)
     t.equal(holder(), second)
-    cluster.advanceClock(15)
+    cluster.advanceClock(15 + attemptSMax)
     cluster.wait(1)
     t.notOk([first, second].includes(holder()), 'advancing the clock passes the time of the Lease')
   })
@@ -48,7 +51,7 @@ t.test(
     cluster.inject('pause', old, { forMs: 30_000 })
     cluster.wait(31)
     t.not(leaseOf(cluster, 'controller-manager').holderIdentity, old)
-    t.ok(createReplicaSet('during') > 2)
+    t.ok(createReplicaSet('during') + createReplicaSet('still') > 4, 'the two race, and create too many pods')
     cluster.wait(10)
     t.equal(createReplicaSet('after'), 2)
   }
@@ -80,8 +83,7 @@ for (const [component, source] of [
     cluster.advanceClock(10)
     cluster.wait(1)
     t.equal(holder(), first)
-    cluster.advanceClock(5)
-    cluster.wait(1)
+    cluster.advanceClock(5 + 2 * attemptSMax)
     t.not(holder(), first)
     const { items } = cluster.get(
       `/api/v1/namespaces/kube-system/events?fieldSelector=involvedObject.name=kube-${component}`

@@ -1,7 +1,8 @@
 // Elects a leader among several candidates through a coordination.k8s.io Lease, like client-go's leader election.
 //
-// A candidate takes over when a full lease duration has passed on its own monotonic clock since it observed the last
-// renewal. A leader stops when its renewals have failed for `renewDeadlineMs`, which is sooner if it runs all the time.
+// A standby reads the Lease periodically. It takes over at the first attempt at which the Lease has not changed for its
+// duration, on the standby's monotonic clock. A leader stops when its renewals have failed for `renewDeadlineMs`, which
+// is sooner if it runs all the time.
 //
 // As upstream, there is no fencing. A leader that was paused past its Lease works beside its successor until its
 // renewals have failed for that long.
@@ -17,7 +18,7 @@ import {
   type FlowHandle,
   type Ref,
   sleep,
-  sleepBetweenLooks,
+  sleepBeforeRetry,
   unattributed
 } from '../../runtime/actor/index.js'
 import { assert } from '../../runtime/std/index.js'
@@ -43,14 +44,6 @@ export interface ElectionTiming {
   readonly leaseDurationMs?: number // This must be a whole number of seconds.
   readonly renewDeadlineMs?: number
   readonly retryPeriodMs?: number
-  /**
-   * How long a restarted candidate waits for the Lease of its earlier incarnation. The default is the Lease's duration.
-   */
-  readonly restartWaitMs?: number
-  /**
-   * A standby takes over only at one of its periodic attempts, as in client-go, and not as soon as the Lease expires.
-   */
-  readonly onlyPolls?: boolean
 }
 
 export interface LeaderElectorOptions extends ElectionTiming {
@@ -104,8 +97,6 @@ export class LeaderElector {
   #outwaitedRecord: string | undefined
   /** `atMs` is when the lease's current record was first observed, on the monotonic clock. */
   #observedLease: { readonly lease: Lease; readonly record: string; readonly atMs: number } | undefined
-  /** The part of the last wait in which the holder could not renew, because the clock was advanced. */
-  #excusedMs = 0
   #observedLeader = ''
   #isFailover = false
   #acquiredRevision = 0
@@ -237,23 +228,21 @@ export class LeaderElector {
   }
 
   *#acquire(): Flow<void> {
-    const { retryPeriodMs, renewDeadlineMs } = this.#options
+    const { retryPeriodMs, renewDeadlineMs, candidate } = this.#options
     const backOff = new BackOff({ baseMs: backOffBaseMs, maxMs: retryPeriodMs }, this.#ctx.random)
+    let isClusterStarting = !candidate.isRestart && this.#observedLease === undefined
     while (!(yield* this.#acquireOrRenew(this.#ctx.nowMs + renewDeadlineMs))) {
-      if (this.#isHeldByOther()) {
-        backOff.reset()
-        this.#setAwaitedHolder(this.leader)
+      const isHeldByOther = this.#isHeldByOther()
+      const periodMs = retryPeriodMs * (1 + jitterFactor * this.#ctx.random())
+      this.#setAwaitedHolder(isHeldByOther ? this.leader : '')
+      if (isHeldByOther) {
+        isClusterStarting = false
         this.#followHolder()
-        const expiresInMs = this.#expiresInMs()
-        const periodMs = retryPeriodMs * (1 + jitterFactor * this.#ctx.random())
-        const soonerMs = expiresInMs > 0 ? expiresInMs : retryPeriodMs
-        yield* this.#standBy(this.#options.onlyPolls === true ? periodMs : Math.min(soonerMs, periodMs))
-      } else {
-        // The lease is free but could not be acquired. Retry soon, because its namespace may not exist yet while the
-        // cluster starts.
-        this.#setAwaitedHolder('')
+        yield* this.#standBy(periodMs)
+      } else if (isClusterStarting) {
+        // The Lease's namespace may not exist yet.
         yield* sleep('monotonic', backOff.nextMs())
-      }
+      } else yield* sleepBeforeRetry(periodMs)
     }
     this.#setAwaitedHolder('')
   }
@@ -261,7 +250,7 @@ export class LeaderElector {
   *#standBy(waitMs: number): Flow<void> {
     this.#isStandingBy = true
     try {
-      this.#excusedMs = yield* sleepBetweenLooks(this.#ctx, waitMs)
+      yield* sleep('monotonic', waitMs)
     } finally {
       this.#isStandingBy = false
     }
@@ -290,15 +279,7 @@ export class LeaderElector {
    * holder was found dead.
    */
   *#outwaitDeadHolder(): Flow<void> {
-    const {
-      namespace,
-      name,
-      candidate,
-      retryPeriodMs,
-      renewDeadlineMs,
-      leaseDurationMs,
-      restartWaitMs = leaseDurationMs
-    } = this.#options
+    const { namespace, name, retryPeriodMs, renewDeadlineMs } = this.#options
     const read = yield* this.#client.get(
       resources.leases,
       { namespace, name },
@@ -307,10 +288,10 @@ export class LeaderElector {
     if (!read.ok) return
     const holder = read.value.spec?.holderIdentity ?? ''
     if (holder !== '' && !(yield* this.#isDead(holder))) return
-    const durationMs = candidate.isOwn(holder) ? restartWaitMs : (read.value.spec?.leaseDurationSeconds ?? 0) * 1000
+    const durationMs = (read.value.spec?.leaseDurationSeconds ?? 0) * 1000
     const attemptMsMax = retryPeriodMs * (1 + jitterFactor)
     // Polling can be late by one attempt in seeing the last renewal, and by another in seeing the expiry.
-    const lateMs = this.#options.onlyPolls === true ? 2 * attemptMsMax : 0
+    const lateMs = 2 * attemptMsMax
     // A released Lease only has to wait for the next attempt.
     yield* delay(holder === '' ? attemptMsMax : durationMs + lateMs)
     this.#outwaitedRecord = recordOf(read.value)
@@ -408,7 +389,7 @@ export class LeaderElector {
     const { candidate } = this.#options
     if (this.leader === '' || this.leader === candidate.identity) return false
     if (candidate.isOwn(this.leader) && !candidate.isRestart) return false
-    return this.#expiresInMs() + this.#excusedMs > 0 && this.#observedLease?.record !== this.#outwaitedRecord
+    return this.#expiresInMs() > 0 && this.#observedLease?.record !== this.#outwaitedRecord
   }
 
   #expiresInMs(): number {

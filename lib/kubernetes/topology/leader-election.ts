@@ -20,8 +20,7 @@ export function leaderElectionTimingOf({
   if (leaderElectLeaseDurationMs === undefined && leaderElectRenewDeadlineMs === undefined) return undefined
   return {
     leaseDurationMs: leaderElectLeaseDurationMs ?? leaseDurationDefaultMs,
-    renewDeadlineMs: leaderElectRenewDeadlineMs ?? renewDeadlineDefaultMs,
-    onlyPolls: true
+    renewDeadlineMs: leaderElectRenewDeadlineMs ?? renewDeadlineDefaultMs
   }
 }
 

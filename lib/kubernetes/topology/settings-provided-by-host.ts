@@ -48,8 +48,6 @@ export interface ClusterEnvironment extends AddressConfig {
    * Whether sockets are simulated. Simulated containers can then be called, so their cluster has kube-proxies and DNS.
    */
   readonly hasSimulatedSockets?: true
-  /** If true, leaders without a standby renew their Leases rarely. That is most of the work of an idle simulation. */
-  readonly hasLongLeases?: boolean
   /**
    * Whether actors run on real threads. These cost memory and startup time, so all but the first few nodes share them.
    */

@@ -241,20 +241,9 @@ export const isSharedCluster = ({ etcd, advertiseAddress, serviceCidr }: Cluster
 const startIdOf = ({ etcd }: ClusterConfig, { isAdvertised, startId }: ClusterEnvironment) =>
   etcd !== undefined && isAdvertised === true && startId !== undefined ? { startId } : {}
 
-/**
- * Only a component's own restart waits for a Lease without a standby. It waits the usual 15 s, so the long Lease
- * changes no recovery.
- */
-const longElection = {
-  leaseDurationMs: 450_000,
-  renewDeadlineMs: 300_000,
-  retryPeriodMs: 60_000,
-  restartWaitMs: 15_000
-}
-function electionOf(config: ClusterConfig, candidates: number, { hasLongLeases }: ClusterEnvironment) {
+function electionOf(config: ClusterConfig) {
   const election = leaderElectionTimingOf(config)
-  if (election !== undefined) return { election }
-  return hasLongLeases === true && candidates === 1 && { election: longElection }
+  return election !== undefined && { election }
 }
 
 function controllerManagerArgs(config: ClusterConfig, environment: ClusterEnvironment, index: number) {
@@ -286,7 +275,7 @@ function controllerManagerArgs(config: ClusterConfig, environment: ClusterEnviro
     controllers: config.controllers,
     options,
     ...threads,
-    ...electionOf(config, config.controllerManagers, environment),
+    ...electionOf(config),
     ...startIdOf(config, environment)
   }
 }
@@ -295,7 +284,7 @@ const schedulerArgs = (config: ClusterConfig, environment: ClusterEnvironment, i
   apiservers: localApiserverFirst(config, environment, index),
   gates: withGateDefaults(config),
   ...startIdOf(config, environment),
-  ...electionOf(config, config.schedulers, environment),
+  ...electionOf(config),
   ...(config.schedulerConfiguration !== undefined && { configuration: config.schedulerConfiguration }),
   ...(config.schedulerPlugins.length > 0 && { plugins: config.schedulerPlugins })
 })

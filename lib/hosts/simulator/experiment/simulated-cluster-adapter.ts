@@ -142,10 +142,7 @@ export class SimulatedHost implements ExperimentHost {
       )
     const { listenAfterMs = 0, hasCloudDisks = false } = simulator ?? {}
     const controllers = hasCloudDisks ? ['-local-path-provisioner', ...config.controllers] : config.controllers
-    const { machines } = buildTopology(
-      { ...config, controllers },
-      { ...networkedEnvironment, listenAfterMs, hasLongLeases: simulator !== undefined }
-    )
+    const { machines } = buildTopology({ ...config, controllers }, { ...networkedEnvironment, listenAfterMs })
     this.objectRecorder = new ObjectRecorder(traceRecord => {
       this.#objects.record(traceRecord)
       record?.(traceRecord)

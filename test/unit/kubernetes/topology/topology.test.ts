@@ -160,7 +160,7 @@ t.test('the leader election options reach the controller manager and the schedul
       .machines.flatMap(({ children }) => children)
       .filter(({ actor }) => actor === 'controller-manager' || actor === 'scheduler')
       .map(({ args }) => args.election)
-  const election = { leaseDurationMs: 60_000, renewDeadlineMs: 10_000, onlyPolls: true }
+  const election = { leaseDurationMs: 60_000, renewDeadlineMs: 10_000 }
   t.strictSame(electionsOf({ leaderElectLeaseDurationMs: 60_000 }), [election, election])
   t.strictSame(electionsOf({}), [undefined, undefined])
 })
