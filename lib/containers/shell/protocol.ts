@@ -72,7 +72,7 @@ export interface ShellProtocol {
   converse(request: ShellSessionRequest): Stream<SessionResult>
   /**
    * Sends a signal, like kill(2). Unless a `trap` handles it, the process exits with 128 plus the signal number.
-   * Returns false if there is no such run.
+   * Returns false if there is no such run, or if it is a PID 1, which ignores a signal that it does not handle.
    */
   signal(signal: { readonly id: number; readonly signal: ShellSignal }): boolean
   /**

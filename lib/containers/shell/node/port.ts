@@ -336,9 +336,7 @@ class Shell implements ExecSessionsHost {
   }
 
   signal(id: number, signal: ShellSignal): boolean {
-    const process = this.#runs.get(id)?.process
-    process?.signal(signal)
-    return process !== undefined
+    return this.#runs.get(id)?.process?.signal(signal) ?? false
   }
 
   setPaused(isPaused: boolean): void {

@@ -105,8 +105,13 @@ export class ShellCommand {
     return undefined
   }
 
-  signal(signal: ShellSignal): void {
-    this.#process.kill(signal.slice('SIG'.length))
+  /** Returns false if the signal is dropped, as Linux does for a PID 1 that has no handler for it. */
+  signal(signal: ShellSignal): boolean {
+    const name = signal.slice('SIG'.length)
+    const { pid, handlers, runsImageProgram } = this.#process
+    const isDropped = pid === 1 && name !== 'KILL' && !handlers.has(name) && !runsImageProgram
+    if (!isDropped) this.#process.kill(name)
+    return !isDropped
   }
 
   /** Kills the command and all of its descendants, if it is still running. */

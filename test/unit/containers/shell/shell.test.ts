@@ -253,8 +253,8 @@ t.test('commands run as the given user, and sh and cat wait for input while stdi
       0
     )
     t.equal(shell.outputOf(id).exit, undefined, `${argv} waits for input`)
-    await shell.port.askOrThrow('signal', { id, signal: 'SIGTERM' })
-    t.hasStrict((await shell.until(id, result => result.exit !== undefined)).exit, { code: 143 })
+    await shell.port.askOrThrow('signal', { id, signal: 'SIGKILL' })
+    t.hasStrict((await shell.until(id, result => result.exit !== undefined)).exit, { code: 137 })
   }
 })
 
@@ -314,15 +314,25 @@ t.test('output is streamed as it is written', async t => {
     const result = await shell.until(id, ({ stdout }) => (stdout.match(/hello/g)?.length ?? 0) >= 4)
     t.ok(result.lines.length >= 4, 'each loop iteration arrives as separate output')
     t.equal(result.exit, undefined)
-    t.strictSame(await shell.port.ask('signal', { id, signal: 'SIGTERM' }), { ok: true, value: true })
-    t.hasStrict((await shell.until(id, ({ exit }) => exit !== undefined)).exit, { code: 143, signal: 'SIGTERM' })
+    t.strictSame(await shell.port.ask('signal', { id, signal: 'SIGKILL' }), { ok: true, value: true })
+    t.hasStrict((await shell.until(id, ({ exit }) => exit !== undefined)).exit, { code: 137, signal: 'SIGKILL' })
   }
+})
+
+t.test('a script without a trap ignores SIGTERM only if it is PID 1', async t => {
+  for (const script of ['echo up; while :; do :; done', 'echo up; tail -f /dev/null', 'echo up; exec sleep 99'])
+    for (const seesOthers of [false, true]) {
+      const id = await shell.startScript(script, { seesOthers })
+      await shell.until(id, result => result.stdout === 'up\n')
+      t.equal(await shell.port.askOrThrow('signal', { id, signal: 'SIGTERM' }), seesOthers, script)
+      await shell.port.askOrThrow('signal', { id, signal: 'SIGKILL' })
+      t.equal((await shell.until(id, result => result.exit !== undefined)).exit.code, seesOthers ? 143 : 137)
+    }
 })
 
 t.test('signals terminate a script or run its traps', async t => {
   const cases: [string, string, string, object][] = [
     ['echo up; sleep infinity', 'SIGKILL', 'up\n', { code: 137, signal: 'SIGKILL' }],
-    ['echo up; while :; do :; done', 'SIGTERM', 'up\n', { code: 143, signal: 'SIGTERM' }],
     [
       'trap "echo bye; exit 7" TERM; echo up; while true; do sleep 0.01; done',
       'SIGTERM',
@@ -341,8 +351,7 @@ t.test('signals terminate a script or run its traps', async t => {
       'SIGTERM',
       'up\nwent on\n',
       { code: 0 }
-    ],
-    ['echo up; tail -f /dev/null', 'SIGTERM', 'up\n', { code: 143 }]
+    ]
   ]
   for (const [script, signal, stdout, exit] of cases) {
     const id = await shell.startScript(script)

@@ -103,6 +103,7 @@ const imageProgram =
       env,
       isExec: process.session.isExec
     }
+    process.runsImageProgram = true
     const { stdout, stderr, exitCode } = await process.host.call(call, process.signal)
     await process.print(toByteString(stdout))
     await process.warn(toByteString(stderr))

@@ -50,6 +50,8 @@ export class Process {
   exitCode: number | undefined
   /** The signal that killed the process, if any. */
   killedBy: string | undefined
+  /** Whether the process runs a program of its image, such as nginx, which handles signals itself. */
+  runsImageProgram = false
   memoryBytes = 0
   readonly #abort = new AbortController()
   #resolveExited: (code: number) => void = () => undefined
