@@ -8,7 +8,7 @@
 
 import { type DnsOwner, dnsPort } from '../lib/io/dns/index.js'
 import type { SocketAddress } from '../lib/io/sockets/index.js'
-import { ApiClient, type ApiRef, Informer, resources } from '../lib/kubernetes/client/index.js'
+import { ApiClient, type ApiRef, type ClientTiming, Informer, resources } from '../lib/kubernetes/client/index.js'
 import type { EndpointSlice, Service } from '../lib/kubernetes/kinds/index.js'
 import { IsolatedClients, resolveClusterName, serviceOf, shouldForward } from '../lib/kubernetes/proxy/index.js'
 import { type Actor, ask, type Context, type Flow, sleep } from '../lib/runtime/actor/index.js'
@@ -24,6 +24,7 @@ interface DnsArgs {
   readonly apiservers: readonly ApiRef[]
   readonly listen: SocketAddress
   readonly hasHostAlias?: boolean
+  readonly clientTiming?: Partial<ClientTiming> | undefined
 }
 
 interface DnsState {
@@ -41,7 +42,7 @@ export const dns: Actor<ClusterDnsProtocol, DnsArgs, DnsState> = {
   name: 'dns',
   ports: [dnsPort],
   init(ctx, args) {
-    const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'dns' })
+    const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'dns', timing: args.clientTiming })
     const services = new Informer<Service>(ctx, client, { resource: resources.services })
     const slices = new Informer<EndpointSlice>(ctx, client, {
       resource: resources.endpointSlices,

@@ -4,20 +4,21 @@
 // Its logic is in lib/kubernetes/proxy, starting with service-tracker.ts and rule-sync.ts.
 
 import { type SocketAddress, type SocketDataHandler, socketsPort } from '../lib/io/sockets/index.js'
-import { ApiClient, type ApiRef, EventRecorder } from '../lib/kubernetes/client/index.js'
+import { ApiClient, type ApiRef, type ClientTiming, EventRecorder } from '../lib/kubernetes/client/index.js'
 import { type GateConfig, gatesOf } from '../lib/kubernetes/feature-gates/index.js'
 import {
+  defaultProxyTiming,
   explainRules,
   formatPortMove,
   type ProxyExplanation,
   ProxyHealthServer,
   type ProxyMode,
   type ProxyNodeView,
+  type ProxyTiming,
   RuleSync,
   RuleWriter,
   type ServiceListener,
   ServiceTracker,
-  syncDurationMs,
   writeNatRules
 } from '../lib/kubernetes/proxy/index.js'
 import { type Actor, ask, type Ref } from '../lib/runtime/actor/index.js'
@@ -44,6 +45,8 @@ export interface KubeProxyArgs extends ProxyNodeView {
   /** This is set if pods are real. Their connections then follow rules that this actor writes to the kernel. */
   readonly podRange?: string
   readonly gates?: GateConfig
+  readonly clientTiming?: Partial<ClientTiming> | undefined
+  readonly timing?: Partial<ProxyTiming> | undefined
 }
 
 interface KubeProxyState {
@@ -55,6 +58,8 @@ interface KubeProxyState {
   readonly healthServer: ProxyHealthServer
 }
 
+/** Upstream's `clientConnection`. */
+const apiRateLimit = { qps: 5, burst: 10 }
 const writeTimeoutMs = 5_000
 const explainTimeoutMs = 1_500
 
@@ -64,10 +69,16 @@ export const kubeProxy: Actor<KubeProxyProtocol, KubeProxyArgs, KubeProxyState, 
   init(ctx, args) {
     const { node, address, podRange, mode = 'iptables' } = args
     const startsFromCache = !gatesOf(args.gates).has('WatchListClient')
-    const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kube-proxy', startsFromCache })
+    const client = new ApiClient(ctx, {
+      apiservers: args.apiservers,
+      fieldManager: 'kube-proxy',
+      startsFromCache,
+      timing: { ...apiRateLimit, ...args.clientTiming }
+    })
     const services = new ServiceTracker(ctx, client, args)
     // A write to the kernel takes time by itself.
-    const sync: RuleSync = new RuleSync(ctx, podRange === undefined ? syncDurationMs : 0, keys => {
+    const timing = { ...defaultProxyTiming, ...args.timing, ...(podRange !== undefined && { syncDurationMs: 0 }) }
+    const sync: RuleSync = new RuleSync(ctx, timing, keys => {
       fabricWriter.update(keys)
       kernelWriter?.update(keys)
       const listeners = [...sync.applied.values()].reduce((sum, { rules }) => sum + rules.length, 0)

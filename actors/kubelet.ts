@@ -96,6 +96,7 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
     areImagesSimulated: (_ctx, { workers }, { namespace, name, images }) =>
       images.every(image => workers.find(namespace, name)?.runtime.standInFor(image)?.simulated === true),
     containerExited: (_ctx, { runtimeMonitor }, report) => runtimeMonitor.handleExit(report),
+    signalIgnored: (_ctx, { workers }, { pod, name }) => workers.get(pod.uid)?.containers.handleIgnoredSignal(name),
     revise(_ctx, state, { images }) {
       state.images = images
       for (const worker of [...state.workers.values()]) worker.containers.imagesChanged()
@@ -117,8 +118,10 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
       return {}
     },
     *killPod(_ctx, { containerRequests, runtimeMonitor }, pod) {
+      const runs = runtimeMonitor.runsOf(pod)
       const killed = containerRequests.kill(pod)
-      if (Array.isArray(killed)) yield* runtimeMonitor.awaitKilled(pod, killed)
+      const ids = Array.isArray(killed) ? killed.flatMap(name => runs.get(name) ?? []) : []
+      yield* runtimeMonitor.awaitKilled(pod, ids)
       return killed
     },
     isPodPaused: (_ctx, { workers, syncLoop }, { namespace, name, container }) =>

@@ -129,6 +129,8 @@ export interface LimitedContainer extends RunningContainer {
 /** The messages that the runtime sends to the kubelet, whose address is `MACHINE/kubelet`. */
 export interface ContainerEvents {
   containerExited(report: ContainerReport): void
+  /** The container has no handler for a signal, and runs on. Only stand-ins can tell. */
+  signalIgnored(container: ContainerReport['config']): void
 }
 
 /** Returns the fields of a container's config that are included in its reports. */

@@ -30,6 +30,7 @@ export interface RuncRuntimeOptions extends ActorRuntimeOptions {
 }
 
 const startTimeoutMs = 120_000 // The default of upstream's --runtime-request-timeout.
+const sandboxTimeoutMs = 2 * startTimeoutMs
 const listTimeoutMs = 5_000
 const pullPollMs = 200 // How often a pull checks whether it has been cancelled.
 const imagesMax = 50 // The default of upstream's --node-status-max-images.
@@ -90,7 +91,7 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
 
   *runSandbox(config: SandboxConfig): Flow<Outcome<SandboxReport>> {
     const outcome: Outcome<SandboxReport> = yield* this.askWithStartup(() =>
-      ask(this.#actor, startTimeoutMs, 'runSandbox', config)
+      ask(this.#actor, sandboxTimeoutMs, 'runSandbox', config)
     )
     if (this.#status === undefined) this.#ctx.run(this.#readStatus())
     return outcome

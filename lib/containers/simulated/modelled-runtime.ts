@@ -12,7 +12,6 @@ import type {
   ProgramModel,
   SignalName
 } from '../../kubernetes/kubelet/index.js'
-import { relistPeriodMs } from '../../kubernetes/kubelet/index.js'
 import { delay, type Flow, type Outcome } from '../../runtime/actor/index.js'
 import { parseDuration } from '../../runtime/std/index.js'
 import { SimulatedRuntime, type SimulatedRuntimeOptions } from './runtime.js'
@@ -25,7 +24,7 @@ export const containerLogEvents = {
 }
 
 /** A pod's first start also creates its sandbox. */
-const startMs = { first: 700, again: 200 }
+const startMs = { first: 400, again: 200 }
 const shutdownMs = 200
 
 function* callAfter(ms: number, call: () => void): Flow<void> {
@@ -43,7 +42,7 @@ export class ModelledRuntime extends SimulatedRuntime {
   constructor(ctx: ClientContext, options: SimulatedRuntimeOptions, listenAfterMs: number) {
     const onExited = (report: ContainerReport): void => {
       this.#close(report.config.id)
-      ctx.run(callAfter(relistPeriodMs * ctx.random(), () => options.onExited(report)))
+      options.onExited(report)
     }
     super(ctx, { ...options, onExited })
     this.#ctx = ctx

@@ -344,12 +344,17 @@ export class StandInContainer {
     const ctx = this.#ctx
     const killedExit = { exitCode: 128 + signalNumbers[signal], signal: signalNumbers[signal] }
     if (this.shell.isMainRunning) {
-      ctx.tell(ctx.port(shellPort), 'signal', { id: mainRunId, signal: signal === 'SIGWINCH' ? 'SIGTERM' : signal })
+      ctx.run(this.#signalShell(signal))
     } else if (this.hostProgram !== undefined) {
       this.hostProgram.signal(signal)
     } else if (this.#isModuleRunning && signal !== 'SIGKILL') {
       ctx.tell(ctx.port(modulePort), 'signal', { name: signal })
     } else if (signal === 'SIGKILL' || !this.programs.signal(signal)) this.finish(killedExit)
+  }
+
+  *#signalShell(signal: SignalName): Flow<void> {
+    const isDelivered = yield* this.shell.signal(signal === 'SIGWINCH' ? 'SIGTERM' : signal)
+    if (!isDelivered && this.#phase !== 'exited') this.#ctx.tell(this.args.kubelet, 'signalIgnored', this.report.config)
   }
 
   crash(exitCode: number): void {

@@ -6,10 +6,18 @@
 
 import type { ExecResult } from '../../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Outcome, open, type Ref, type Source, sleep } from '../../runtime/actor/index.js'
-import type { ShellExec, ShellFileEntry, ShellFiles, ShellProtocol, ShellSessionRequest } from '../shell/index.js'
+import type {
+  ShellExec,
+  ShellFileEntry,
+  ShellFiles,
+  ShellProtocol,
+  ShellSessionRequest,
+  ShellSignal
+} from '../shell/index.js'
 import { imageEntryAt } from './image-files.js'
 
 const fileTimeoutMs = 20_000
+const signalTimeoutMs = 5_000
 const startPollMs = 10
 const sessionTimeoutMs = 20_000
 const writtenTimeoutMs = 500 // This is short because requests for the container's resource usage wait for it.
@@ -47,6 +55,12 @@ export class ContainerShell {
   handleExit(id: number): void {
     if (id === mainRunId) this.isMainRunning = false
     else this.#companion = 'none'
+  }
+
+  /** Signals the main run. Returns false if that has ignored the signal, or has ended. */
+  *signal(signal: ShellSignal): Flow<boolean> {
+    const sent = yield* ask(this.#shell, signalTimeoutMs, 'signal', { id: mainRunId, signal })
+    return !sent.ok || sent.value
   }
 
   *exec(command: Omit<ShellExec, 'id'>): Flow<Outcome<ExecResult>> {

@@ -28,4 +28,11 @@ export class TokenBucket {
     this.#countedMs = nowMs
     return Math.max(0, (-this.#tokens * 1000) / qps)
   }
+
+  /** Takes a token only if one is there. */
+  tryTake(nowMs: number): boolean {
+    const isTaken = this.reserve(nowMs) === 0
+    if (!isTaken) this.#tokens++
+    return isTaken
+  }
 }

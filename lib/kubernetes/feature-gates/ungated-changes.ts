@@ -25,6 +25,7 @@ export const ungatedChanges = {
   ContainerEventsWithoutName: '1.35', // The event messages are just "Container created" and "Container started".
   // A restarted kubelet keeps the results of probes. Upstream's gate for the old behaviour is deprecated and off.
   ProbeResultsSurviveRestart: '1.35',
+  SyncAtEndOfCrashBackOff: '1.35', // A crashed container no longer waits for the retry of a failed sync.
   ResizeEventsWithGeneration: '1.35', // Adds the ResizeStarted event, and all resize events include the resources.
   SandboxConditionReason: '1.37', // The PodReadyToStartContainers condition has a reason when it is false.
   PullSecretWarningAfterFailure: '1.37', // A missing pull secret is reported only if the pull fails.

@@ -9,10 +9,11 @@ import { localGrpcPort } from '../../io/local-grpc/index.js'
 import { socketsPort } from '../../io/sockets/index.js'
 import { textFilesPort } from '../../io/text-files/index.js'
 import type { Context, Flow } from '../../runtime/actor/index.js'
-import { ApiClient, EventRecorder, Holds, type NodeUsage } from '../client/index.js'
+import { ApiClient, EventRecorder, Holds, type NodeUsage, noRateLimit } from '../client/index.js'
 import { gatesOf, versionOf } from '../feature-gates/index.js'
 import type { Pod } from '../kinds/index.js'
 import type { ContainerReport, ContainerRuntime } from './container-runtime-interface.js'
+import { PullQueue } from './containers/pull-queue.js'
 import { defaultBackOff, reducedBackOff } from './crash-back-off.js'
 import { Evictor } from './eviction/evictor.js'
 import { NodePressure } from './eviction/node-pressure.js'
@@ -29,6 +30,7 @@ import type { KubeletOptions } from './options.js'
 import { KubeletPlugins, type KubeletPluginsOptions } from './plugins/kubelet-plugins.js'
 import { PodFaults } from './pod-faults.js'
 import { PodAddressAllocator } from './pods/pod-address-allocator.js'
+import { Relist } from './pods/relist.js'
 import { RuntimeMonitor } from './pods/runtime-monitor.js'
 import { PodWorkers } from './pods/workers.js'
 import { KubeletAuth } from './server/auth.js'
@@ -38,6 +40,10 @@ import { ContainerRequests } from './server/logs-exec-kill-handlers.js'
 import { isMirror } from './static-pods/mirror-pod.js'
 import { StaticPods } from './static-pods/static-pods.js'
 import { SyncLoop } from './sync-loop.js'
+import { defaultKubeletTiming } from './timing.js'
+
+/** Upstream's `kubeAPIQPS` and `kubeAPIBurst`. Events have the same limit, in a bucket of their own. */
+const apiRateLimit = { qps: 50, burst: 100 }
 
 /** The kinds of I/O port that the kubelet's components use. */
 export const kubeletPortKinds = [
@@ -91,7 +97,13 @@ export function assembleKubelet(
     ...(tls !== undefined && { port: kubeletPort })
   })
   const startsFromCache = !gatesOf(options.gates).has('WatchListClient')
-  const client = new ApiClient(ctx, { apiservers: options.apiservers, fieldManager: 'kubelet', startsFromCache })
+  const timing = { ...apiRateLimit, ...options.clientTiming }
+  const client = new ApiClient(ctx, {
+    apiservers: options.apiservers,
+    fieldManager: 'kubelet',
+    startsFromCache,
+    timing
+  })
 
   // The components depend on each other, so these callbacks refer to components that are created further down.
   const statusChanged = (): void => agent.requestStatusUpdate()
@@ -99,7 +111,7 @@ export function assembleKubelet(
   const measureUsage = (): Flow<NodeUsage> => usageCollector.collect()
 
   const runtimes = createRuntimes({
-    containerExited: report => workers.handleExit(report),
+    containerExited: report => runtimeMonitor.handleExit(report),
     actorResponded: (address, runtime) => runtimeMonitor.handleResponse(address, runtime),
     actorFailed: (address, runtime) => runtimeHealth.recordFailure(address, runtime),
     statusChanged
@@ -114,7 +126,7 @@ export function assembleKubelet(
   const { recorder } = podHost
   const pressure = new NodePressure()
   const workers: PodWorkers = new PodWorkers(ctx, podHost, pressure, delayMs => ctx.timer('pods', 'cluster', delayMs))
-  const runtimeMonitor = new RuntimeMonitor(ctx, workers, runtimeHealth)
+  const runtimeMonitor: RuntimeMonitor = new RuntimeMonitor(ctx, workers, runtimeHealth, podHost.relist)
   const containerRequests = new ContainerRequests(workers)
 
   const evictionDependencies = {
@@ -132,7 +144,7 @@ export function assembleKubelet(
     new KubeletAuth(ctx, client, node)
   )
   const syncLoop = new SyncLoop({ ctx, client, recorder, node, workers, runtimes, runtimeMonitor, evictor, plugins })
-  const agent = new NodeAgent(ctx, client, recorder, {
+  const agent = new NodeAgent(ctx, client.withOwnRateLimit(noRateLimit), recorder, {
     facts,
     pressure,
     runtime: runtimes.defaultRuntime,
@@ -170,10 +182,14 @@ export function assembleKubelet(
 function createPodDependencies(ctx: Context<unknown>, client: ApiClient, options: KubeletOptions) {
   const gates = gatesOf(options.gates)
   const objects = new ObjectWatches(ctx, client)
+  const timing = { ...defaultKubeletTiming, ...options.timing }
   return {
+    timing,
+    relist: new Relist(ctx, timing.relistPeriodMs),
+    pulls: new PullQueue(ctx, timing),
     ctx,
     client,
-    recorder: new EventRecorder(ctx, client, { component: 'kubelet', host: options.node }),
+    recorder: new EventRecorder(ctx, client.withOwnRateLimit(), { component: 'kubelet', host: options.node }),
     holds: new Holds(ctx, ctx.self),
     sockets: ctx.port(socketsPort),
     health: ctx.port(grpcHealthPort),

@@ -2,8 +2,8 @@
 // are pure.
 //
 // This follows client-go's `flowcontrol.Backoff` as the kubelet uses it. The first restart is immediate. By default the
-// next comes 10 s after the exit, and the delay doubles up to 5 min. The backoff is reset if more than twice the
-// maximum delay passes between two failures.
+// next comes 10 s after the exit, and the delay doubles up to 5 min. The backoff is reset if more than 10 min
+// pass between two failures.
 
 export interface BackOffEntry {
   readonly delayMs: number
@@ -19,12 +19,13 @@ export const defaultBackOff: BackOffConfig = { baseMs: 10_000, maxMs: 300_000 }
 /** The crash back-off under the feature gate ReduceDefaultCrashLoopBackOffDecay. */
 export const reducedBackOff: BackOffConfig = { baseMs: 1_000, maxMs: 60_000 }
 
-const hasExpired = (entry: BackOffEntry, atMs: number, { maxMs }: BackOffConfig): boolean =>
-  atMs - entry.updatedAtMs > 2 * maxMs
+const resetAfterMs = 600_000
+
+const hasExpired = (entry: BackOffEntry, atMs: number): boolean => atMs - entry.updatedAtMs > resetAfterMs
 
 /** The earliest time for another try after a failure at `failedAtMs`. */
-export function retryAtMs(entry: BackOffEntry | undefined, failedAtMs: number, config = defaultBackOff): number {
-  return entry === undefined || hasExpired(entry, failedAtMs, config) ? failedAtMs : failedAtMs + entry.delayMs
+export function retryAtMs(entry: BackOffEntry | undefined, failedAtMs: number): number {
+  return entry === undefined || hasExpired(entry, failedAtMs) ? failedAtMs : failedAtMs + entry.delayMs
 }
 
 /** Returns the updated entry after a retry of a failure at `failedAtMs`. */
@@ -33,8 +34,7 @@ export function nextBackOffEntry(
   failedAtMs: number,
   config = defaultBackOff
 ): BackOffEntry {
-  if (entry === undefined || hasExpired(entry, failedAtMs, config))
-    return { delayMs: config.baseMs, updatedAtMs: failedAtMs }
+  if (entry === undefined || hasExpired(entry, failedAtMs)) return { delayMs: config.baseMs, updatedAtMs: failedAtMs }
   return { delayMs: Math.min(2 * entry.delayMs, config.maxMs), updatedAtMs: failedAtMs }
 }
 

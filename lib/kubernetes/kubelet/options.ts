@@ -1,14 +1,17 @@
 // The options of a kubelet, except for those that only its container runtimes read.
 
 import type { HttpListenOptions } from '../../io/http/index.js'
-import type { ApiRef } from '../client/index.js'
+import type { ApiRef, ClientTiming } from '../client/index.js'
 import type { NodeArgs } from './node/node-config.js'
 import type { NodeIntervals } from './node/registration-and-heartbeat.js'
 import type { PodFault } from './pod-faults.js'
 import type { StaticPodsOptions } from './static-pods/static-pods.js'
+import type { KubeletTiming } from './timing.js'
 
 export interface KubeletOptions extends NodeArgs, StaticPodsOptions, Partial<NodeIntervals> {
   readonly apiservers: readonly ApiRef[]
+  readonly clientTiming?: Partial<ClientTiming> | undefined
+  readonly timing?: Partial<KubeletTiming> | undefined
   /** Extra time on the cluster's clock that a pod takes to start and a container to stop. The default is 0. */
   readonly podDelayMs?: number
   /**

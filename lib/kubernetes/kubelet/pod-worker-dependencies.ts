@@ -11,6 +11,7 @@ import type { ObjectReference } from '../object/index.js'
 import type { NodeLoad } from './admission/predicates.js'
 import type { ContainerRuntime } from './container-runtime-interface.js'
 import { isEphemeral } from './container-state-snapshot.js'
+import type { PullQueue } from './containers/pull-queue.js'
 import type { BackOffConfig } from './crash-back-off.js'
 import type { ObjectWatches } from './inputs/configmap-secret-watches.js'
 import type { PodObjectCache } from './inputs/pod-object-cache.js'
@@ -23,8 +24,10 @@ import type { DevicePlugins } from './plugins/device-plugins/device-plugins.js'
 import type { DraDrivers } from './plugins/dra/dra-drivers.js'
 import type { PodFaults } from './pod-faults.js'
 import type { PodAddressAllocator } from './pods/pod-address-allocator.js'
+import type { Relist } from './pods/relist.js'
 import type { ResizeRejection } from './pods/resize.js'
 import type { ProbeMetrics } from './probes/probe-metrics.js'
+import type { KubeletTiming } from './timing.js'
 import type { LocalVolumeCleaner } from './volumes/local-volume-cleaner.js'
 
 export interface PodHost extends NodeHost {
@@ -59,6 +62,9 @@ export interface NodeHost {
   readonly devicePlugins?: DevicePlugins | undefined
   /** The restart backoff for containers that crash. */
   readonly crashBackOff: BackOffConfig
+  readonly timing: KubeletTiming
+  readonly relist: Relist
+  readonly pulls: PullQueue
   readonly gates: Gates
   /** Whether the machine has restarted, and not only its kubelet. */
   readonly isRebooted: boolean

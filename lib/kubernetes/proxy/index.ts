@@ -10,7 +10,7 @@ export { healthPortOf, serviceHealthResponse } from './health-check-node-port.js
 export { ProxyHealthServer } from './health-server.js'
 export { IsolatedClients } from './isolated-client-dns.js'
 export { natRulesOf, writeNatRules } from './nat.js'
-export { minSyncPeriodMs, RuleSync, syncDurationMs } from './rule-sync.js'
+export { defaultProxyTiming, type ProxyTiming, RuleSync } from './rule-sync.js'
 export { type RuleWrite, RuleWriter } from './rule-writer.js'
 export {
   explainUnproxied,

@@ -1,40 +1,36 @@
 // Decides when a kube-proxy's new rules take effect. As in upstream (pkg/proxy/runner/bounded_frequency_runner.go), a
 // change starts a sync at once, unless one is running or ended less than `minSyncPeriodMs` ago.
-//
-// Only a change that takes an endpoint out of a rule waits for its sync. Pods start within milliseconds here, so a new
-// Service would otherwise refuse calls for nearly a second after its pods are ready, which is rare on Kubernetes.
 
-import type { Destination } from '../../io/sockets/index.js'
 import type { Context, Delay } from '../../runtime/actor/index.js'
-import { joinHostPort } from '../../runtime/std/index.js'
-import type { ProxyRule, ServiceRules } from './service-routing-rules.js'
+import type { ServiceRules } from './service-routing-rules.js'
 
-/**
- * The shortest time between the end of a sync and the start of the next, on the cluster clock. It is upstream's default
- * for iptables.
- */
-export const minSyncPeriodMs = 1_000
-/** How long a sync takes, on the cluster clock. Upstream's took 90 ms on average in the benchmark `outages`. */
-export const syncDurationMs = 100
+/** Both times are on the cluster clock. */
+export interface ProxyTiming {
+  /** The shortest time between the end of a sync and the start of the next. */
+  readonly minSyncPeriodMs: number
+  readonly syncDurationMs: number
+}
+
+/** The period is upstream's default for iptables. Its syncs took 90 ms on average in the benchmark `outages`. */
+export const defaultProxyTiming: ProxyTiming = { minSyncPeriodMs: 1_000, syncDurationMs: 100 }
 
 export class RuleSync {
   readonly #ctx: Pick<Context<unknown, 'sync'>, 'timer'>
-  readonly #durationMs: number
+  readonly #timing: ProxyTiming
   readonly #onApplied: (keys: readonly string[]) => void
   readonly #applied = new Map<string, ServiceRules>()
   /** The changes that the running sync writes, and those that wait for the next one. */
   #syncing = new Map<string, ServiceRules>()
   #waiting = new Map<string, ServiceRules>()
   #phase: 'idle' | 'syncing' | 'resting' = 'idle'
-  #isRequested = false
 
   constructor(
     ctx: Pick<Context<unknown, 'sync'>, 'timer'>,
-    durationMs: number,
+    timing: ProxyTiming,
     onApplied: (keys: readonly string[]) => void
   ) {
     this.#ctx = ctx
-    this.#durationMs = durationMs
+    this.#timing = timing
     this.#onApplied = onApplied
   }
 
@@ -46,17 +42,7 @@ export class RuleSync {
   }
 
   update(changes: ReadonlyMap<string, ServiceRules>): void {
-    const immediate = new Map<string, ServiceRules>()
-    for (const [key, change] of changes) {
-      if (removesEndpoint(this.#applied.get(key)?.rules ?? [], change.rules)) this.#waiting.set(key, change)
-      else {
-        immediate.set(key, change)
-        this.#syncing.delete(key)
-        this.#waiting.delete(key)
-      }
-    }
-    this.#apply(immediate)
-    this.#isRequested = true
+    for (const [key, change] of changes) this.#waiting.set(key, change)
     if (this.#phase === 'idle') this.advance()
   }
 
@@ -65,13 +51,12 @@ export class RuleSync {
     if (this.#phase === 'syncing') {
       this.#apply(this.#syncing)
       this.#phase = 'resting'
-      this.#ctx.timer('sync', 'cluster', minSyncPeriodMs)
-    } else if (this.#isRequested) {
-      this.#isRequested = false
+      this.#ctx.timer('sync', 'cluster', this.#timing.minSyncPeriodMs)
+    } else if (this.#waiting.size > 0) {
       this.#syncing = this.#waiting
       this.#waiting = new Map()
       this.#phase = 'syncing'
-      this.#ctx.timer('sync', 'cluster', this.#durationMs)
+      this.#ctx.timer('sync', 'cluster', this.#timing.syncDurationMs)
     } else this.#phase = 'idle'
   }
 
@@ -97,17 +82,4 @@ export class RuleSync {
     this.#onApplied([...changes.keys()])
     changes.clear()
   }
-}
-
-const removesEndpoint = (before: readonly ProxyRule[], after: readonly ProxyRule[]): boolean =>
-  after.some(({ name, endpoints, endpointsInside }) => {
-    const old = before.find(rule => rule.name === name)
-    return (
-      old !== undefined && !(includesAll(endpoints, old.endpoints) && includesAll(endpointsInside, old.endpointsInside))
-    )
-  })
-
-function includesAll(endpoints: readonly Destination[], wanted: readonly Destination[]): boolean {
-  const names = new Set(endpoints.map(({ address, port }) => joinHostPort(address, port)))
-  return wanted.every(({ address, port }) => names.has(joinHostPort(address, port)))
 }

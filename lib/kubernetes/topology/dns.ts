@@ -5,6 +5,7 @@ import { dnsAddress } from '../network/index.js'
 import type { ClusterConfig } from './cluster-config.js'
 import { hasNodes, hasPodNetwork } from './nodes.js'
 import type { ClusterEnvironment } from './settings-provided-by-host.js'
+import { timingOf } from './timing.js'
 
 /**
  * A cluster has a DNS server if any pod can look up a name, whether on a built-in node or on a node that may join
@@ -26,11 +27,12 @@ export const dnsStartMode = (
     : { onDemand: true }
 
 export const dnsArgs = (
-  { serviceCidr, allowHostPorts }: ClusterConfig,
+  { serviceCidr, allowHostPorts, timing }: ClusterConfig,
   environment: ClusterEnvironment,
   apiservers: readonly Ref<never>[]
 ) => ({
   apiservers,
+  clientTiming: timingOf({ timing }).client,
   ...(allowHostPorts.length > 0 && { hasHostAlias: true }),
   listen: { address: dnsAddress(environment, serviceCidr), port: 53 }
 })

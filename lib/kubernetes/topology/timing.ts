@@ -3,12 +3,17 @@
 
 import type { ClientTiming } from '../client/index.js'
 import type { ControllerOptions } from '../controllers/index.js'
+import type { KubeletTiming } from '../kubelet/index.js'
+import type { ProxyTiming } from '../proxy/index.js'
 
 export const timingNames = ['kubernetes', 'quick'] as const
 export type TimingName = (typeof timingNames)[number]
 
 interface Timing {
   readonly client?: Partial<ClientTiming>
+
+  readonly kubelet?: Partial<KubeletTiming>
+  readonly proxy?: Partial<ProxyTiming>
 
   readonly controllers?: Partial<ControllerOptions>
 }
@@ -18,6 +23,20 @@ const timings: Readonly<Record<TimingName, Timing>> = {
   quick: {
     // An informer needs two waits to recover, and both fit into the 30 s for which a test waits by default.
     client: { qps: -1, informerBackOffMsMax: 5_000 },
+
+    kubelet: {
+      relistPeriodMs: 0,
+      mountPollMs: 0,
+      firstProbeWaitMsMax: 0,
+      syncPeriodMs: 0,
+      syncJitter: 0,
+      mountRetryWaitMsMax: 0,
+      unhandledStopWaitMsMax: 0,
+      parallelPullsMax: 1_000,
+      registryRate: { qps: -1, burst: 0 },
+      standInPullMs: 0
+    },
+    proxy: { minSyncPeriodMs: 0, syncDurationMs: 0 },
 
     controllers: {}
   }

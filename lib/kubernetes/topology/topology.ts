@@ -423,6 +423,8 @@ function kubeletArgs(config: ClusterConfig, environment: ClusterEnvironment, ind
       config.runtime !== 'simulated' && {
         tls: { ...environment.kubelets.server, clientCaPem: environment.tls.clientCaPem }
       }),
+    clientTiming: timingOf(config).client,
+    timing: timingOf(config).kubelet,
     leaseRenewMs,
     // Groups of nodes renew their leases in turn.
     ...(threadGroup !== undefined && {
@@ -442,6 +444,8 @@ function kubeProxyArgs(config: ClusterConfig, environment: ClusterEnvironment, i
     fabric: refTo('root/fabric'),
     address: ownAddress,
     mode: config.proxyMode,
+    clientTiming: timingOf(config).client,
+    timing: timingOf(config).proxy,
     gates: withGateDefaults(config),
     ...(environment.routed?.pods !== undefined && { podRange: environment.routed.pods })
   }

@@ -256,6 +256,8 @@ export const layout: Readonly<Record<string, Folder>> = {
         'sandbox-and-container-config',
         'container-runtime-interface',
         'container-state-snapshot',
+        'timing',
+        'sync-retries',
         'crash-back-off',
         'pod-sync-plan',
         'pod-faults',

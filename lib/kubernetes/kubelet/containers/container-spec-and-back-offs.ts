@@ -12,8 +12,11 @@ export interface ContainerRecord {
   crashBackOff: BackOffEntry | undefined
   /** The ID of a first run that a probe has ended. Its restart does not start the back-off. */
   excusedRunId: string | undefined
-  /** The run whose postStart hook has not succeeded yet. Until then, the pod's status shows `viewBefore`. */
-  hookedRun: { readonly id: string; readonly viewBefore: ContainerView } | undefined
+  /**
+   * A run that no relist has shown yet, or whose postStart hook has failed. It is not probed, and the pod's status
+   * shows `viewBefore`.
+   */
+  unseenRun: { readonly id: string; readonly viewBefore: ContainerView } | undefined
   pullBackOff: PullBackOff | undefined
 }
 
@@ -45,6 +48,6 @@ const newRecord = (container: Container, init: boolean): ContainerRecord => ({
   init,
   crashBackOff: undefined,
   excusedRunId: undefined,
-  hookedRun: undefined,
+  unseenRun: undefined,
   pullBackOff: undefined
 })

@@ -65,8 +65,9 @@ export function* runHook(
   return false
 }
 
-/** Deletes the Pod object permanently, once its final status has been written. */
+/** Deletes the Pod object permanently, once a relist has confirmed its end and its final status has been written. */
 export function* removePod(host: PodHost, pod: Pod, isStatusWritten: () => boolean, isGone: () => boolean): Flow<void> {
+  yield* host.relist.next()
   for (;;) {
     while (!isStatusWritten()) yield* sleep('monotonic', statusPollMs)
     const { namespace, name, uid } = pod.metadata

@@ -1,12 +1,13 @@
 // Pulls the image of a container or a volume to the node. Failures are reported with upstream's reasons, messages and
 // events.
 
-import type { Flow } from '../../../runtime/actor/index.js'
+import { delay, type Flow } from '../../../runtime/actor/index.js'
 import type { PulledImage, PullOptions, PullProgress, PullResult } from '../container-runtime-interface.js'
 import { type BackOffEntry, formatGoDuration, nextBackOffEntry, retryAtMs } from '../crash-back-off.js'
 import { fetchPullSecrets, warnOfMissingPullSecrets } from '../inputs/pull-secrets.js'
 import { injectedFaultNotice } from '../pod-faults.js'
 import { type EventSubject, eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
+import { firstSyncAfterFailures, syncRetryMs } from '../sync-retries.js'
 
 /** The back-off state after a failed pull. */
 export interface PullBackOff {
@@ -37,7 +38,6 @@ export interface PullFailure {
   readonly pullBackOff?: PullBackOff
 }
 
-export const configRetryMs = 10_000 // Upstream's pod worker backs off for the same time after a failed sync.
 export const pullCancelled: PullFailure = { ok: false, retryAtMs: 0 }
 const pullErrorVisibleMs = 1_000 // The status shows ErrImagePull for this long before it changes to ImagePullBackOff.
 /**
@@ -60,7 +60,7 @@ export function* pullImage(host: PodHost, request: ImagePullRequest): Flow<Image
   const failed = (reason: string, message: string): PullFailure => ({
     ok: false,
     waiting: { reason, message },
-    retryAtMs: ctx.clusterMs + configRetryMs
+    retryAtMs: ctx.clusterMs + syncRetryMs(host)
   })
   if (localImage?.ok === false) {
     recorder.event(involvedObject, 'Warning', 'InspectFailed', localImage.message)
@@ -135,13 +135,20 @@ function* pull(host: PodHost, request: ImagePullRequest): Flow<PullResult | unde
   if (!warnsLate) warnOfMissingPullSecrets(host, subject.pod, missing)
   const involvedObject = eventReferenceOf(subject)
   recorder.event(involvedObject, 'Normal', 'Pulling', `Pulling image "${image}"`)
-  const startedAtMs = ctx.nowMs
-  const pulled = yield* runtime.pullImage(image, { secrets, watch: progressReporter(host, request) })
+  const queuedAtMs = ctx.nowMs
+  let startedAtMs = queuedAtMs
+  function* download(): Flow<PullResult | undefined> {
+    startedAtMs = ctx.nowMs
+    const simulatedMs = registries ? 0 : host.timing.standInPullMs
+    if (simulatedMs > 0) yield* delay(simulatedMs)
+    return yield* runtime.pullImage(image, { secrets, watch: progressReporter(host, request) })
+  }
+  const pulled = yield* host.pulls.run(download(), request.isWanted)
   if (warnsLate && pulled?.ok === false) warnOfMissingPullSecrets(host, subject.pod, missing)
   if (pulled?.ok !== true)
     return pulled && { ...pulled, message: `${pulled.message}${yield* suggestSimilarImage(host, image)}` }
-  const duration = formatGoDuration(registries ? Math.round(ctx.nowMs - startedAtMs) : 0)
-  const message = `Successfully pulled image "${image}" in ${duration} (${duration} including waiting). Image size: ${pulled.sizeBytes ?? 0} bytes.`
+  const since = (atMs: number): string => formatGoDuration(Math.round(ctx.nowMs - atMs))
+  const message = `Successfully pulled image "${image}" in ${since(startedAtMs)} (${since(queuedAtMs)} including waiting). Image size: ${pulled.sizeBytes ?? 0} bytes.`
   recorder.event(involvedObject, 'Normal', 'Pulled', message)
   return pulled
 }
@@ -177,21 +184,19 @@ function failAsUnavailable(
   return { ok: false, reason: 'ErrImagePull', message }
 }
 
-function reportBackOff(
-  { recorder, runtime, ctx }: PodHost,
-  { subject, image }: ImagePullRequest,
-  backOff: PullBackOff
-): PullFailure {
+function reportBackOff(host: PodHost, { subject, image }: ImagePullRequest, backOff: PullBackOff): PullFailure {
+  const { recorder, runtime, ctx } = host
   const involvedObject = eventReferenceOf(subject)
   recorder.event(involvedObject, 'Normal', 'BackOff', `Back-off pulling image "${image}"`)
   recorder.event(involvedObject, 'Warning', 'Failed', 'Error: ImagePullBackOff')
-  const dueMs = retryAtMs(backOff.entry, backOff.failedAtMs)
+  // A runtime with real images is asked at each sync.
+  const dueMs = runtime.capabilities.registries ? ctx.clusterMs + 1 : retryAtMs(backOff.entry, backOff.failedAtMs)
   return {
     ok: false,
     waiting: {
       reason: 'ImagePullBackOff',
       message: `Back-off pulling image "${image}": ErrImagePull: ${backOff.message}`
     },
-    retryAtMs: runtime.capabilities.registries ? Math.min(dueMs, ctx.clusterMs + configRetryMs) : dueMs
+    retryAtMs: firstSyncAfterFailures(host, backOff.failedAtMs, dueMs)
   }
 }

@@ -10,6 +10,7 @@ import { fetchEnvironment } from '../inputs/fetch-volume-and-env-sources.js'
 import { withMissingInputHint } from '../inputs/missing-input-hint.js'
 import { eventReferenceOf, formatPod, type PodHost } from '../pod-worker-dependencies.js'
 import { describeRuntimeError } from '../recorded-errors.js'
+import { syncRetryMs } from '../sync-retries.js'
 import { hasPath, imageFiles } from '../volumes/image-volume.js'
 import {
   bareConfig,
@@ -19,7 +20,7 @@ import {
   validateSubPathExprs,
   verifyRunAsNonRoot
 } from './config.js'
-import { configRetryMs, type PullBackOff, type PullFailure, pullCancelled, pullImage } from './image-pull.js'
+import { type PullBackOff, type PullFailure, pullCancelled, pullImage } from './image-pull.js'
 import { runsMock, withOptionalReferences } from './mocked-pod.js'
 import { runOf } from './pod-state-recovery.js'
 import { annotateHostPorts } from './remapped-port-annotations.js'
@@ -38,10 +39,10 @@ export function* startContainer(host: PodHost, initialRequest: ContainerStartReq
   const images = yield* pullImages(host, initialRequest)
   if (!images.ok) return images
   const { pulled, volumeImageIds } = images
-  const { programs, registries } = host.runtime.capabilities
+  const { programs } = host.runtime.capabilities
   // A pull may take minutes, in which the pod's resources and the files of its volumes can change.
-  if (registries && !initialRequest.isWanted()) return pullCancelled
-  const request = registries ? { ...initialRequest, ...initialRequest.latest() } : initialRequest
+  if (!initialRequest.isWanted()) return pullCancelled
+  const request = programs ? { ...initialRequest, ...initialRequest.latest() } : initialRequest
   const { pod, container, init, podIp } = request
   const volumes = request.volumes.map(volume => {
     const imageId = volumeImageIds.get(volume.of ?? '')
@@ -115,14 +116,9 @@ export function* startContainer(host: PodHost, initialRequest: ContainerStartReq
   return { ok: true, run: runOf(started.value) }
 }
 
-function reportFailure(
-  { recorder, ctx }: PodHost,
-  request: ContainerStartRequest,
-  reason: string,
-  message: string
-): PullFailure {
-  recorder.event(eventReferenceOf(request), 'Warning', 'Failed', `Error: ${message}`)
-  return { ok: false, waiting: { reason, message }, retryAtMs: ctx.clusterMs + configRetryMs }
+function reportFailure(host: PodHost, request: ContainerStartRequest, reason: string, message: string): PullFailure {
+  host.recorder.event(eventReferenceOf(request), 'Warning', 'Failed', `Error: ${message}`)
+  return { ok: false, waiting: { reason, message }, retryAtMs: host.ctx.clusterMs + syncRetryMs(host) }
 }
 
 interface Images {

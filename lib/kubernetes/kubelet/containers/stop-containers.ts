@@ -13,6 +13,7 @@ import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 import { isSimulated } from '../probes/prober.js'
 import type { ContainerRecord } from './container-spec-and-back-offs.js'
 import { graceMs, graceSecondsMin, killingEventMessage, runHook } from './grace-periods-hooks-and-deletion.js'
+import { ignoresStopSignal } from './stop-signal-handler.js'
 
 const killRepeatMs = 5_000 // SIGKILL is repeated at this interval until the container exits.
 
@@ -108,22 +109,43 @@ export class ContainerStops {
           ? nowMs + killRepeatMs
           : Math.max(stopping.killAtMs, nowMs + graceSecondsMin * 1000)
         stopping.isSignalled = true
-        // A simulated runtime reports the exit synchronously during this call.
-        this.#host.runtime.stop(run.id, isSignalled ? 'SIGKILL' : undefined)
+        // A simulated runtime reports the exit synchronously during these calls.
+        if (isSignalled) this.#host.runtime.stop(run.id, 'SIGKILL')
+        else if (this.#wouldIgnoreSignal(container)) this.handleIgnoredSignal(container.name)
+        else this.#host.runtime.stop(run.id, undefined)
       }
       wakeAtMs = Math.min(wakeAtMs, stopping.killAtMs)
     }
     return wakeAtMs
   }
 
+  /** Called when a container has no handler for its stop signal. */
+  handleIgnoredSignal(name: string): void {
+    const { ctx, timing } = this.#host
+    const stopping = this.#stopping?.get(name)
+    if (stopping?.isSignalled === true)
+      stopping.killAtMs = Math.min(stopping.killAtMs, ctx.clusterMs + timing.unhandledStopWaitMsMax)
+  }
+
+  #wouldIgnoreSignal(container: Container): boolean {
+    return isSimulated(this.#host, container) && ignoresStopSignal(this.#owner.pod, container)
+  }
+
   /**
-   * Returns the remaining grace periods of stopping containers. Simulated containers are left out, because they exit as
-   * soon as they are signalled.
+   * Returns the remaining grace periods of stopping containers. That of a simulated container counts only once it has
+   * ignored its signal, and can be skipped.
    */
   delays(records: Iterable<ContainerRecord>, nowMs: number): Delay[] {
-    return [...records].flatMap(({ container }) => {
+    return [...records].flatMap(({ container }): Delay[] => {
       const stopping = this.#stopping?.get(container.name)
-      return stopping === undefined || isSimulated(this.#host, container) ? [] : [{ inMs: stopping.killAtMs - nowMs }]
+      if (stopping === undefined) return []
+      const inMs = stopping.killAtMs - nowMs
+      if (!isSimulated(this.#host, container)) return [{ inMs }]
+      const skip = (): void => {
+        stopping.killAtMs = this.#host.ctx.clusterMs
+        this.#owner.sync()
+      }
+      return stopping.isSignalled && this.#wouldIgnoreSignal(container) ? [{ inMs, skip }] : []
     })
   }
 

@@ -10,7 +10,7 @@ import type { HostMount } from '../sandbox-and-container-config.js'
 import { runtimeHandlerStatuses } from './runtime-handlers.js'
 
 /** A problem that a condition of the node reports. */
-export type ReportedProblem = NodeProblem | 'runtime'
+export type ReportedProblem = NodeProblem | 'runtime' | `PLEG ${string}`
 
 export interface KubeletNodeConfig {
   readonly name: string
@@ -170,10 +170,11 @@ const conditionText = (
   event
 })
 
-/** The problems that make a node not ready, with their messages in upstream's order. */
-const readinessProblems: readonly (readonly [ReportedProblem, string])[] = [
-  ['runtime', 'container runtime is down'],
-  ['shutdown', 'node is shutting down']
+/** Returns the messages of the problems that make a node not ready, in upstream's order. */
+const readinessMessages = (problems: readonly ReportedProblem[]): readonly string[] => [
+  ...(problems.includes('runtime') ? ['container runtime is down'] : []),
+  ...problems.filter(problem => problem.startsWith('PLEG ')),
+  ...(problems.includes('shutdown') ? ['node is shutting down'] : [])
 ]
 
 /** Lists each pressure condition with its healthy and unhealthy states. */
@@ -198,7 +199,7 @@ const pressureTable: readonly (readonly [type: NodeProblem, healthy: ConditionTe
 const ownedConditionTypes: readonly string[] = [...pressureTable.map(([type]) => type), 'Ready']
 
 function readyText(problems: readonly ReportedProblem[]): ConditionText {
-  const messages = readinessProblems.flatMap(([problem, message]) => (problems.includes(problem) ? [message] : []))
+  const messages = readinessMessages(problems)
   if (messages.length === 0) return conditionText('True', 'KubeletReady', 'kubelet is posting ready status')
   const joined = messages.join(', ')
   return conditionText('False', 'KubeletNotReady', messages.length === 1 ? joined : `[${joined}]`)

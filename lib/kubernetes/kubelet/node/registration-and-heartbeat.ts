@@ -233,7 +233,8 @@ export class NodeAgent {
     const problems = pressure.problems(nowMs)
     runtimeHealth.checkSilent()
     const runtimeCauses = runtimeHealth.outageCauses()
-    const reported: readonly ReportedProblem[] = runtimeCauses.length > 0 ? [...problems, 'runtime'] : problems
+    const reported: readonly ReportedProblem[] =
+      runtimeCauses.length > 0 ? [...problems, 'runtime', ...runtimeHealth.relistProblems()] : problems
     const found = yield* this.#client.get(
       resources.nodes,
       { name: facts.name },

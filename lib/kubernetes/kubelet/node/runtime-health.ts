@@ -6,6 +6,7 @@
 
 import { type Cause, type Context, type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import type { ContainerRuntime } from '../container-runtime-interface.js'
+import { formatGoDuration } from '../crash-back-off.js'
 
 /** Upstream counts a runtime as down when its last successful status check is this old. */
 const downAfterMs = 30_000
@@ -14,6 +15,7 @@ const downAfterMs = 30_000
  * is shorter, because a hang begins about 20 s before the first check that fails here.
  */
 const hungAfterMs = 100_000
+const relistThresholdMs = 180_000
 /** The cluster clock can be advanced while a runtime restarts, so an outage must also last this long in real time. */
 const outageMsMin = 2_000
 const checkRetryMs = { min: 20, max: 1_000 }
@@ -101,6 +103,15 @@ export class RuntimeHealth {
       if (outage.type === 'hung' && forMs >= hungAfterMs) causes.push({ type: 'silence', address, forMs })
     }
     return causes
+  }
+
+  /** Returns upstream's complaint if no relist has succeeded for long. */
+  relistProblems(): `PLEG ${string}`[] {
+    const nowMs = this.#ctx.clusterMs
+    const sinceMs = Math.min(...[...this.#states.values()].map(({ outage }) => outage?.sinceClusterMs ?? nowMs))
+    if (nowMs - sinceMs <= relistThresholdMs) return []
+    const [ago, threshold] = [nowMs - sinceMs, relistThresholdMs].map(formatGoDuration)
+    return [`PLEG is not healthy: pleg was last seen active ${ago} ago; threshold is ${threshold}`]
   }
 
   #stateOf(address: string, runtime: ContainerRuntime): RuntimeState {

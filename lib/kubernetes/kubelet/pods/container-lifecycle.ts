@@ -29,6 +29,7 @@ import { refusal } from '../node/runtime-health.js'
 import type { ContainerStop } from '../pod-sync-plan.js'
 import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 import { PodProbes, type PodProbesOwner } from '../probes/pod-probes.js'
+import { restartAtMs } from '../sync-retries.js'
 
 export interface PodContainersOwner extends PodProbesOwner, ContainerStopsOwner {
   readonly ending: PodTermination | undefined
@@ -74,21 +75,39 @@ export class PodContainers {
     this.#owner.markStatusStale()
   }
 
-  /** The views for the pod's status. As in upstream, a container counts as started only after its postStart hook. */
+  /** The views for the pod's status. A container counts as started only at the relist after its postStart hook. */
   get reportedViews(): ReadonlyMap<string, ContainerView> {
     let reported: Map<string, ContainerView> | undefined
     for (const [name, view] of this.views) {
-      if (!this.#isInHook(name)) continue
-      const before = this.#owner.ending === undefined ? this.#records.get(name)?.hookedRun?.viewBefore : undefined
+      if (!this.#isUnseen(name)) continue
+      const before = this.#owner.ending === undefined ? this.#records.get(name)?.unseenRun?.viewBefore : undefined
       reported ??= new Map(this.views)
       reported.set(name, before ?? { ...view, started: false, ready: false })
     }
     return reported ?? this.views
   }
 
-  #isInHook(name: string): boolean {
+  #isUnseen(name: string): boolean {
     const run = this.views.get(name)?.run
-    return run?.phase === 'running' && run.id === this.#records.get(name)?.hookedRun?.id
+    return run?.phase === 'running' && run.id === this.#records.get(name)?.unseenRun?.id
+  }
+
+  get hasUnseenRuns(): boolean {
+    return [...this.#records.values()].some(({ unseenRun }) => unseenRun !== undefined)
+  }
+
+  /** Called at the relist that shows the containers that were started. Their probes begin. */
+  noticeStarts(): void {
+    for (const [name, record] of this.#records) {
+      const { run, pendingOperation } = this.views.get(name) ?? newContainerView
+      if (record.unseenRun === undefined || pendingOperation === 'stopping') continue
+      record.unseenRun = undefined
+      if (run?.phase === 'running') this.set(name, this.#probes.start(record, run.startedAtMs))
+    }
+  }
+
+  triggerReadiness(): void {
+    this.#probes.triggerReadiness(this.#records.values())
   }
 
   /** Called when the user adds or changes an image. Containers that could not start are retried immediately. */
@@ -149,10 +168,9 @@ export class PodContainers {
 
   /** Does the part of `run` that goes on while the runtime is dead. */
   runWithoutRuntime(view: PodView, nowMs: number, records = [...this.#records.values()]): number {
-    const probed = records.filter(({ container }) => !this.#isInHook(container.name))
     return Math.min(
       this.#stops.run(records, view, nowMs),
-      this.#probes.run(probed, nowMs, this.#owner.ending !== undefined)
+      this.#probes.run(records, nowMs, this.#owner.ending !== undefined)
     )
   }
 
@@ -185,6 +203,7 @@ export class PodContainers {
     const { run, restartCount } = view
     const attempt = run === undefined ? restartCount : restartCount + 1
     this.set(container.name, { pendingOperation: 'starting' })
+    this.#probes.begin()
     const { init, pullBackOff } = record
     const isWanted = (): boolean => this.#owner.ending === undefined && record.container.image === container.image
     const latest = () => ({ pod: this.#pod, container: record.container, volumes: sandbox.files })
@@ -216,7 +235,7 @@ export class PodContainers {
         this.#host.crashBackOff
       )
     record.pullBackOff = undefined
-    if (container.lifecycle?.postStart !== undefined) record.hookedRun = { id: result.run.id, viewBefore: view }
+    record.unseenRun = { id: result.run.id, viewBefore: view }
     this.#retainRun(container.name, result.run.id, (run ?? view.previousRun)?.id)
     this.#recordStart(record, {
       run: result.run,
@@ -255,11 +274,7 @@ export class PodContainers {
     const { name } = record.container
     const { run } = change
     const running = run?.phase === 'running'
-    const health = running
-      ? this.#probes.start(record, run.startedAtMs)
-      : { started: false, ready: false, failedProbe: undefined }
-    this.set(name, change)
-    this.set(name, health)
+    this.set(name, { ...change, started: false, ready: false, failedProbe: undefined })
     this.#owner.history.started(record.container)
     if (run?.phase === 'exited') this.#owner.history.exited(record.container, run)
     const earlyExit = run === undefined ? undefined : this.#earlyExits?.get(run.id)
@@ -273,11 +288,7 @@ export class PodContainers {
     const { container, init } = record
     const hook = container.lifecycle?.postStart
     const target = { pod: this.#pod, container, init, id, podIp: this.#owner.podIp }
-    if (hook === undefined || (yield* runHook(this.#host, target, 'PostStart', hook, hookTimeoutMs))) {
-      record.hookedRun = undefined
-      this.#owner.markStatusStale()
-      return
-    }
+    if (hook === undefined || (yield* runHook(this.#host, target, 'PostStart', hook, hookTimeoutMs))) return
     const view = this.views.get(container.name)
     if (view?.run?.id !== id || view.run.phase !== 'running' || view.pendingOperation !== undefined) return
     this.stop({ container, stopReason: 'hook' })
@@ -293,6 +304,11 @@ export class PodContainers {
     this.set(name, { pendingOperation: 'stopping', failedProbe: undefined })
     this.#owner.history.stopping({ container, stopReason })
     this.#stops.start(this.#records.get(name) as ContainerRecord, stopReason, id, this.#owner.ending)
+  }
+
+  handleIgnoredSignal(name: string): void {
+    this.#stops.handleIgnoredSignal(name)
+    this.#owner.sync()
   }
 
   /** Sends SIGKILL to all running containers, or to the named one, as a user on the node could. Returns their names. */
@@ -358,16 +374,16 @@ export class PodContainers {
    */
   #hasServedBackOff({ crashBackOff }: ContainerRecord, { previousRun }: ContainerView): boolean {
     const exitedAtMs = previousRun?.finishedAtMs
-    return exitedAtMs === undefined || retryAtMs(crashBackOff, exitedAtMs, this.#host.crashBackOff) <= this.#nowMs
+    return exitedAtMs === undefined || retryAtMs(crashBackOff, exitedAtMs) <= this.#nowMs
   }
 
   #backOff(record: ContainerRecord, failedAtMs: number): void {
     if (findRestartAllCause(this.#pod, this.views) !== undefined) return
     const { name } = record.container
-    const dueMs = retryAtMs(record.crashBackOff, failedAtMs, this.#host.crashBackOff)
+    const dueMs = retryAtMs(record.crashBackOff, failedAtMs)
     if (dueMs <= this.#nowMs) return this.set(name, { retryAtMs: dueMs, waiting: undefined })
     const { waiting, event } = crashBackOffText(this.#pod, name, dueMs - failedAtMs)
-    this.set(name, { retryAtMs: dueMs, waiting })
+    this.set(name, { retryAtMs: restartAtMs(this.#host, Math.max(failedAtMs, this.#nowMs), dueMs), waiting })
     this.#host.recorder.event(eventReferenceOf({ pod: this.#pod, ...record }), 'Warning', 'BackOff', event)
   }
 

@@ -15,16 +15,15 @@ import { findHandler } from '../node/runtime-handlers.js'
 import { refusal } from '../node/runtime-health.js'
 import type { PodHistory } from '../pod-history.js'
 import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
+import { syncRetryMs } from '../sync-retries.js'
 import { hasCertificates, withOnlyCertificates } from '../volumes/certificate-sources.js'
 import { awaitAttachments, withOnlyObjectVolumes } from '../volumes/modelled-volumes.js'
 import { mountRetryMs, PodVolumes, type PodVolumesOwner } from '../volumes/pod-volumes.js'
 import { hasDownwardApiVolume } from '../volumes/volume-files.js'
 
-const addressRetryMs = 2_000
 export const attachPollMs = 250
 const assignTimeoutMs = 30_000
 const deviceRetryMs = 5_000
-const runtimeRetryMs = 12_000 // Upstream's pod workers retry after a similar delay.
 const stopRetryMs = 2_000
 const driverPollMs = 1_000
 
@@ -33,8 +32,9 @@ export interface PodSandboxOwner {
   readonly pod: Pod
   readonly history: PodHistory
   readonly containers: { readonly hasRuns: boolean }
-  /** Called when a failed step can be retried immediately. */
-  retry(): void
+  /** Called when a failed step may now succeed. */
+  retry(withinMs: number): void
+  awaitPeriodicSync(): void
   admit(rejection: PodRejection): void
 }
 
@@ -50,6 +50,7 @@ export class PodSandbox {
   #assignedLabels: string | undefined
   #isLost = false // True if the pod had a sandbox that ended with its runtime or its machine.
   #mountTries = 0
+  #areVolumesOutdated = false
   #holdsDevices = false
   // These steps need the API, so they are not repeated when a container restarts.
   #areVolumesAttached = false
@@ -65,14 +66,14 @@ export class PodSandbox {
       this.#volumes = new PodVolumes(host, {
         pod: withOnlyObjectVolumes(owner.pod),
         podIp: '',
-        retryMount: () => this.retryMount()
+        handleSourceChange: () => this.handleSourceChange()
       })
     else if (hasCertificates(owner.pod)) {
       // Simulated pods still request their certificates and wait for them, so that they can be used to test a signer.
       this.#volumes = new PodVolumes(host, {
         pod: withOnlyCertificates(owner.pod),
         podIp: '',
-        retryMount: () => this.retryMount()
+        handleSourceChange: () => this.handleSourceChange()
       })
     }
     this.#report = host.runtime.sandboxes().find(({ pod }) => pod.uid === owner.uid)
@@ -113,7 +114,7 @@ export class PodSandbox {
 
   *#prepare(): Flow<number | undefined> {
     const { facts, addresses } = this.#host
-    if (!this.#owner.containers.hasRuns && !(yield* this.#chooseRuntime())) return runtimeRetryMs
+    if (!this.#owner.containers.hasRuns && !(yield* this.#chooseRuntime())) return syncRetryMs(this.#host)
     if (!this.#watchesInputs) this.#watchInputs()
     // As in upstream, volumes are mounted first, so a pod that waits for them has no sandbox or address yet.
     if (this.#volumes !== undefined && !(yield* this.#volumes.mount())) {
@@ -128,11 +129,11 @@ export class PodSandbox {
       if (!this.#areVolumesAttached) return driverPollMs
     }
     this.#areDevicesPrepared ||= yield* this.#prepareDevices()
-    if (!this.#areDevicesPrepared) return deviceRetryMs
+    if (!this.#areDevicesPrepared) return syncRetryMs(this.#host)
     if (this.#isLost) this.#reportLoss()
     if (this.pod.spec.hostNetwork === true) this.#ip = facts.hostIp
     this.#ip ??= addresses.allocate(this.#owner.uid)
-    if (this.#ip === undefined) return this.#reportFailure(`no address is left in ${facts.podCidrs[0]}`, addressRetryMs)
+    if (this.#ip === undefined) return this.#reportFailure(`no address is left in ${facts.podCidrs[0]}`)
     return this.#host.runtime.capabilities.programs ? yield* this.#run(this.#ip) : undefined
   }
 
@@ -160,7 +161,7 @@ export class PodSandbox {
   *#chooseRuntime(): Flow<boolean> {
     const handler = this.#handler ?? (yield* findHandler(this.#host, this.pod.spec.runtimeClassName))
     if (typeof handler !== 'string') {
-      this.#reportFailure(handler.error, runtimeRetryMs)
+      this.#reportFailure(handler.error)
       return false
     }
     this.#handler = handler
@@ -180,7 +181,7 @@ export class PodSandbox {
     yield* this.#assignAddress()
     this.#isCreated = runtime.capabilities.namespaces
     const created = yield* runtime.runSandbox(sandboxConfig(this.pod, ip, facts))
-    if (!created.ok) return this.#reportFailure(created.error.detail, runtimeRetryMs)
+    if (!created.ok) return this.#reportFailure(created.error.detail)
     const events = [
       ...(created.value.events ?? []),
       ...(runtime.capabilities.namespaces ? unenforcedSecurityWarnings(this.pod) : [])
@@ -244,14 +245,15 @@ export class PodSandbox {
   }
 
   reportRefusal(): void {
-    this.#reportFailure(refusal, runtimeRetryMs)
+    this.#reportFailure(refusal)
   }
 
-  #reportFailure(cause: string, retryMs: number): number {
+  /** Returns the delay before the next attempt. */
+  #reportFailure(cause: string): number {
     const message = `Failed to create pod sandbox: ${cause}`
     this.#owner.history.setSandboxProblem(`it has no sandbox: ${cause}`)
     this.#host.recorder.event(eventReferenceOf({ pod: this.pod }), 'Warning', 'FailedCreatePodSandBox', message)
-    return retryMs
+    return syncRetryMs(this.#host)
   }
 
   *#prepareDevices(): Flow<boolean> {
@@ -280,10 +282,17 @@ export class PodSandbox {
     this.#holdsDevices = false
   }
 
-  retryMount(): void {
-    if (this.#mountTries === 0) return
-    this.#mountTries = 0
-    this.#owner.retry()
+  handleSourceChange(): void {
+    if (this.#volumes?.files !== undefined) {
+      this.#areVolumesOutdated = true
+      this.#owner.awaitPeriodicSync()
+    } else if (this.#mountTries > 0) this.#owner.retry(this.#host.timing.mountRetryWaitMsMax)
+  }
+
+  refreshVolumes(): void {
+    if (!this.#areVolumesOutdated) return
+    this.#areVolumesOutdated = false
+    this.#volumes?.refresh()
   }
 
   /** Called when the Pod object has changed. */
@@ -361,5 +370,5 @@ const mockVolumesOwner = ({ runtime }: PodHost, owner: PodVolumesOwner): PodVolu
   get podIp() {
     return owner.podIp
   },
-  retryMount: () => owner.retryMount()
+  handleSourceChange: () => owner.handleSourceChange()
 })

@@ -4,6 +4,9 @@
 // `sync`, which examines the whole pod, carries out the result of `planPod`, and writes the status if it changed. A
 // deleted pod's object is removed only when none of its containers is running.
 //
+// Upstream syncs a pod less often: at a relist that shows a change, at an edit, and periodically. Only those occasions
+// update its volumes and trigger its readiness probes (`#resync`).
+//
 // While a container runtime does not respond, the worker is blocked, and the pod keeps its last status.
 
 import { because, type Delay, delay, type Flow, type FlowHandle } from '../../../runtime/actor/index.js'
@@ -28,6 +31,8 @@ import type { ContainerHealth } from '../probes/probe-state.js'
 import { withDeviceHealth } from '../status/device-health.js'
 import { isTerminal, podStatus } from '../status/pod-status.js'
 import { StatusWriter } from '../status/writer.js'
+import { withSyncJitter } from '../sync-retries.js'
+import { untilNextTickMs } from '../timing.js'
 import { PodContainers } from './container-lifecycle.js'
 import { PodAllocation } from './resize.js'
 import { attachPollMs, PodSandbox } from './sandbox.js'
@@ -52,6 +57,10 @@ export class PodWorker {
   #ending: PodTermination | undefined
   #starting: FlowHandle | undefined
   #deletion: FlowHandle | undefined
+  #periodicSync: FlowHandle | undefined
+  #resyncedAtMs: number
+  /** A pod whose containers have all exited by themselves ends one relist later. */
+  #completion: 'none' | 'awaited' | 'confirmed' = 'none'
   #isFinished = false
   #isTerminal: boolean // True once the API has the pod's final phase. The status is not written after that.
   #isGone = false // True once the Pod object has been removed from the API.
@@ -66,7 +75,9 @@ export class PodWorker {
     this.#pod = pod
     this.uid = pod.metadata.uid ?? ''
     this.#startedAtMs = host.ctx.clusterMs
-    this.#startDelayMs = reports.length === 0 ? host.podDelayMs : 0
+    this.#resyncedAtMs = this.#startedAtMs
+    const mountMs = pod.spec.volumes === undefined ? 0 : host.timing.mountPollMs
+    this.#startDelayMs = reports.length === 0 ? host.podDelayMs + mountMs : 0
     this.#startsFromMs = pod.status?.startTime === undefined ? 0 : this.#startedAtMs + adoptionDelayMs
     this.#isTerminal = isTerminal(pod)
     this.history = new PodHistory(host, this)
@@ -87,6 +98,11 @@ export class PodWorker {
   /** Whether no container of the pod runs or will run again. */
   get isFinished(): boolean {
     return this.#isFinished
+  }
+
+  /** Whether all containers have exited by themselves, for good. */
+  get hasCompleted(): boolean {
+    return this.#completion !== 'none'
   }
 
   /** Whether the pod has not been through admission yet. */
@@ -128,11 +144,36 @@ export class PodWorker {
     return this.#sandbox.networkNamespace
   }
 
-  /** Retries containers that have not started, because what they were waiting for may have become available. */
-  retry(): void {
+  /** Retries containers that have not started within `withinMs`, because what they wait for may have appeared. */
+  retry(withinMs = 0): void {
+    const latestMs = this.#nowMs + withinMs
     for (const [name, { run, retryAtMs }] of [...this.containers.views])
-      if (run === undefined && retryAtMs > 0) this.containers.set(name, { retryAtMs: 0 })
+      if (run === undefined && retryAtMs > latestMs) this.containers.set(name, { retryAtMs: latestMs })
     this.sync()
+  }
+
+  /** Called when the source of a mounted volume has changed. Periodic syncs take place only then. */
+  awaitPeriodicSync(): void {
+    if (this.#periodicSync?.done !== false) this.#periodicSync = this.#host.ctx.run(this.#syncPeriodically())
+  }
+
+  *#syncPeriodically(): Flow<void> {
+    const periodMs = withSyncJitter(this.#host, this.#host.timing.syncPeriodMs)
+    const waitMs = untilNextTickMs(this.#nowMs - this.#resyncedAtMs, periodMs)
+    if (waitMs > 0) yield* delay(waitMs)
+    this.#periodicSync = undefined
+    this.#refreshVolumes()
+  }
+
+  #refreshVolumes(): void {
+    this.#resyncedAtMs = this.#nowMs
+    this.#periodicSync?.cancel()
+    this.#sandbox.refreshVolumes()
+  }
+
+  #resync(): void {
+    this.#refreshVolumes()
+    this.containers.triggerReadiness()
   }
 
   /**
@@ -155,6 +196,7 @@ export class PodWorker {
     const isReadinessChange = before?.started === true && before.ready !== health.ready && this.#ending === undefined
     if (isReadinessChange) this.history.readinessChanged(name, health.ready)
     this.containers.set(name, health)
+    this.#resync()
     this.sync()
     // Upstream writes a probe's result without a sync.
     if (isReadinessChange && this.#isBlocked) this.#writer.requestWrite()
@@ -163,10 +205,12 @@ export class PodWorker {
   // Events -------------------------------------------------------------------------------------------
 
   update(pod: Pod): void {
+    const wasEdited = isEdited(this.#pod, pod)
     this.#pod = pod
     this.#isStatusStale = true
     this.containers.update()
     this.#sandbox.handlePodUpdate()
+    if (wasEdited) this.#resync()
     this.#writer.observe(pod)
     if (isTerminal(pod)) this.#isTerminal = true
     this.sync()
@@ -283,8 +327,20 @@ export class PodWorker {
     if (plan.start.length > 0 && this.#starting === undefined) this.#start(plan.start)
     for (const stop of plan.stop) this.containers.stop(stop)
     this.#wakeAt(Math.min(plan.wakeAtMs, this.containers.run(this.#view, nowMs)))
-    if (plan.isTerminated && this.#starting === undefined) this.#tearDown()
+    if (plan.isTerminated && this.#starting === undefined) this.#finish()
     else if (this.#isFinished) this.#setFinished(false)
+  }
+
+  #finish(): void {
+    if (this.#ending !== undefined || this.#completion === 'confirmed') this.#tearDown()
+    else if (this.#completion === 'none') this.track(this.#host.ctx.run(this.#confirmCompletion()))
+  }
+
+  *#confirmCompletion(): Flow<void> {
+    this.#completion = 'awaited'
+    yield* this.#host.relist.next()
+    this.#completion = 'confirmed'
+    this.sync()
   }
 
   #noticeEnding(): void {
@@ -358,10 +414,18 @@ export class PodWorker {
       if (delayMs !== undefined) this.containers.set(container.name, { retryAtMs: this.#nowMs + delayMs })
       else if (this.#ending === undefined) yield* this.containers.start(container, this.#sandbox)
     }
+    if (this.containers.hasUnseenRuns) yield* this.#awaitRelist()
     this.#starting = undefined
     if (this.#outage !== undefined) this.handleRefusal()
     this.sync()
     this.#writer.releaseHold()
+  }
+
+  *#awaitRelist(): Flow<void> {
+    this.#writer.prolongHold()
+    yield* this.#host.relist.next()
+    this.containers.noticeStarts()
+    this.#resync()
   }
 
   // Termination ----------------------------------------------------------------------------------------
@@ -369,6 +433,7 @@ export class PodWorker {
   #tearDown(): void {
     if (!this.#isFinished) {
       this.#setFinished(true)
+      this.#periodicSync?.cancel()
       this.#sandbox.release()
       this.#host.load.remove(this.uid)
     }
@@ -424,3 +489,9 @@ export class PodWorker {
     this.#flows.add(flow)
   }
 }
+
+/** Whether more than the pod's status has changed. */
+const isEdited = ({ metadata: before }: Pod, { metadata: after }: Pod): boolean =>
+  before.generation !== after.generation ||
+  JSON.stringify(before.labels) !== JSON.stringify(after.labels) ||
+  JSON.stringify(before.annotations) !== JSON.stringify(after.annotations)

@@ -67,6 +67,10 @@ export class PodWorkers {
     return this.#workers.values()
   }
 
+  get(uid: string): PodWorker | undefined {
+    return this.#workers.get(uid)
+  }
+
   /** Finds a worker by namespace and name. If two match, it returns the newer one, whose pod is still in the API. */
   find(namespace: string, name: string): PodWorker | undefined {
     let found: PodWorker | undefined

@@ -6,7 +6,6 @@ import type { ContainerView } from '../container-state-snapshot.js'
 import type { PodHistory } from '../pod-history.js'
 import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 import {
-  adoptedProbeStates,
   awaitedProbe,
   type ContainerHealth,
   dropAssumption,
@@ -15,11 +14,15 @@ import {
   markProbeStarted,
   moveProbesEarlier,
   newProbeStates,
+  type ProbeClock,
   type ProbeKind,
   type ProbeState,
   type ProbeStates,
   probeOf,
-  recordProbeResult
+  recordProbeResult,
+  resumeAfterStartup,
+  triggerReadiness,
+  withVerdicts
 } from './probe-state.js'
 import { hasSimulatedProbes, runProbe } from './prober.js'
 
@@ -59,15 +62,45 @@ export class PodProbes {
   readonly #owner: PodProbesOwner
   #probes: Map<string, ProbeStates> | undefined // The map has entries only for running containers that have probes.
   #lastMs = 0
+  #beganAtMs: number | undefined
+  /** When each ticker starts, by `container/kind`. */
+  #tickerStarts: Map<string, number> | undefined
 
   constructor(host: PodHost, owner: PodProbesOwner) {
     this.#host = host
     this.#owner = owner
   }
 
+  get #clock(): ProbeClock {
+    return { nowMs: this.#host.ctx.clusterMs, waitMsMax: this.#host.timing.firstProbeWaitMsMax }
+  }
+
+  /** Starts the tickers. Later calls have no effect. */
+  begin(): void {
+    this.#beganAtMs ??= this.#host.ctx.clusterMs
+  }
+
+  /** A kubelet that is younger than a probe's period starts its ticker at a random moment of that period. */
+  #tickerStartOf({ name }: Container, kind: ProbeKind, periodMs: number): number {
+    const { ctx, startedMs } = this.#host
+    const key = `${name}/${kind}`
+    const beganAtMs = this.#beganAtMs ?? ctx.clusterMs
+    const jitterMsMax = beganAtMs - startedMs < periodMs ? periodMs : 0
+    this.#tickerStarts ??= new Map()
+    const startMs = this.#tickerStarts.get(key) ?? beganAtMs + Math.ceil(ctx.random() * jitterMsMax)
+    this.#tickerStarts.set(key, startMs)
+    return startMs
+  }
+
+  #newStates(container: Container, startedAtMs: number, clock: ProbeClock): ProbeStates {
+    return newProbeStates(container, startedAtMs, clock, (kind, periodMs) =>
+      this.#tickerStartOf(container, kind, periodMs)
+    )
+  }
+
   /** Starts probing a new run of a container, and returns its initial health. */
   start({ container }: ProbedContainer, startedAtMs: number): ContainerHealth {
-    const probes = newProbeStates(container, startedAtMs)
+    const probes = this.#newStates(container, startedAtMs, this.#clock)
     this.#store(container.name, probes)
     return healthOf(probes)
   }
@@ -78,13 +111,15 @@ export class PodProbes {
     startedAtMs: number,
     { started, ready }: Pick<ContainerView, 'started' | 'ready'>
   ): ContainerHealth {
-    const { ctx, gates } = this.#host
+    const { gates } = this.#host
     const verdictOf = (kind: ProbeKind): ProbeState['verdict'] => {
       if (kind === 'liveness') return 'unknown'
       if (!gates.has('ProbeResultsSurviveRestart')) return 'assumed'
       return (kind === 'startup' ? started : ready) ? 'success' : 'unknown'
     }
-    const probes = adoptedProbeStates(container, startedAtMs, ctx, verdictOf)
+    this.begin()
+    const clock = { ...this.#clock, waitMsMax: Number.POSITIVE_INFINITY }
+    const probes = withVerdicts(this.#newStates(container, startedAtMs, clock), verdictOf)
     this.#store(container.name, probes)
     return healthOf(probes)
   }
@@ -92,6 +127,14 @@ export class PodProbes {
   #store(name: string, probes: ProbeStates): void {
     if ((probes.startup ?? probes.readiness ?? probes.liveness) !== undefined)
       this.#probes = (this.#probes ?? new Map()).set(name, probes)
+  }
+
+  /** Makes the readiness probes of unready containers due, as each of upstream's syncs does. */
+  triggerReadiness(records: Iterable<ProbedContainer>): void {
+    for (const { container } of records) {
+      const probes = this.#probes?.get(container.name)
+      if (probes !== undefined) this.#probes?.set(container.name, triggerReadiness(probes, container, this.#clock))
+    }
   }
 
   stop(name: string): void {
@@ -105,8 +148,7 @@ export class PodProbes {
   run(records: Iterable<ProbedContainer>, nowMs: number, isTerminating: boolean): number {
     // If the clock was set back, the due times move with it. This keeps the probe period, as upstream's monotonic clock
     // does.
-    if (nowMs < this.#lastMs)
-      for (const name of this.#probes?.keys() ?? []) this.#moveEarlier(name, this.#lastMs - nowMs)
+    if (nowMs < this.#lastMs) this.#followClockBack(this.#lastMs - nowMs)
     this.#lastMs = nowMs
     let wakeAtMs = Number.POSITIVE_INFINITY
     for (const record of records) {
@@ -153,6 +195,11 @@ export class PodProbes {
     else this.#owner.track(this.#host.ctx.run(this.#runOnce(record, kind, runId)))
   }
 
+  #followClockBack(byMs: number): void {
+    for (const name of this.#probes?.keys() ?? []) this.#moveEarlier(name, byMs)
+    for (const [key, startMs] of this.#tickerStarts ?? []) this.#tickerStarts?.set(key, startMs - byMs)
+  }
+
   #moveEarlier(name: string, byMs: number): void {
     const probes = this.#probes?.get(name)
     if (probes !== undefined) this.#probes?.set(name, moveProbesEarlier(probes, byMs))
@@ -181,16 +228,19 @@ export class PodProbes {
       this.#owner.history.probeFailed(container, kind, probe, { result, output })
       this.#owner.publishHold()
     }
-    if (result === 'error') return // Upstream also discards the result of a probe that could not be run.
     const current = this.#probes?.get(container.name)
     if (current === undefined) return
     const before = healthOf(current)
-    const probes = recordProbeResult(current, kind, probe, result !== 'failure')
+    const recorded = recordProbeResult(current, kind, probe, result === 'error' ? undefined : result !== 'failure')
+    const hasJustStarted = !before.started && healthOf(recorded).started
+    const probes = hasJustStarted ? resumeAfterStartup(recorded, container, this.#clock) : recorded
     this.#probes?.set(container.name, probes)
     const health = healthOf(probes)
     // Most results do not change the container's health, so the pod needs no sync. The next probe is already scheduled.
     const same =
       health.started === before.started && health.ready === before.ready && health.failedProbe === before.failedProbe
+    const hasMissedTick = (probes[kind]?.dueAtMs ?? 0) <= this.#host.ctx.clusterMs
     if (!same) this.#owner.setHealth(container.name, health)
+    else if (hasMissedTick) this.#owner.sync()
   }
 }

@@ -2,7 +2,10 @@
 // container's health. All times are cluster time.
 //
 // The rules follow upstream's prober worker:
-// - No probe runs before `initialDelaySeconds`, and only the startup probe runs until it has passed.
+// - Each probe has a ticker, which starts before the pod's first container and goes on across restarts.
+// - A tick within `initialDelaySeconds` is skipped, and only the startup probe runs until it has passed.
+// - A probe runs once at a time. If it has missed a tick meanwhile, it runs again at once.
+// - A sync of the pod triggers a readiness probe that has not passed, and restarts its ticker.
 // - A verdict changes after `failureThreshold` consecutive failures or `successThreshold` consecutive successes.
 // - A startup or liveness probe that has reached its failure threshold stops until the container restarts.
 // - The readiness probe continues until the container has exited.
@@ -10,6 +13,7 @@
 //   started and ready until then, and as neither from then until its probes have passed.
 
 import type { Container, Probe } from '../../kinds/index.js'
+import { untilNextTickMs } from '../timing.js'
 
 export type ProbeKind = 'startup' | 'readiness' | 'liveness'
 
@@ -19,7 +23,10 @@ export interface ProbeState {
   readonly verdict: 'unknown' | 'assumed' | 'success' | 'failure'
   readonly consecutive: number // The number of consecutive results that equal the latest one.
   readonly lastOk: boolean
+  readonly tickerStartMs: number
+  readonly delayEndMs: number // When `initialDelaySeconds` have passed.
   readonly dueAtMs: number
+  readonly isRunning: boolean
 }
 
 export interface ProbeStates {
@@ -36,37 +43,79 @@ export interface ContainerHealth {
 
 const kinds = ['startup', 'readiness', 'liveness'] as const
 const terminatingKinds = ['readiness'] as const
+/** The periodic sync of a pod triggers its readiness probes about this often. */
+const unreadyWaitMsMax = 75_000
 
-export function newProbeStates(container: Container, startedAtMs: number): ProbeStates {
-  const state = (kind: ProbeKind, probe: Probe | undefined): ProbeState | undefined =>
-    probe && {
+export interface ProbeClock {
+  readonly nowMs: number
+  /** Limits how long a probe that has just become possible waits for its tick. */
+  readonly waitMsMax: number
+}
+
+export function newProbeStates(
+  container: Container,
+  startedAtMs: number,
+  clock: ProbeClock,
+  tickerStartOf: (kind: ProbeKind, periodMs: number) => number
+): ProbeStates {
+  const state = (kind: ProbeKind): ProbeState | undefined => {
+    const probe = probeOf(container, kind)
+    if (probe === undefined) return undefined
+    const tickerStartMs = tickerStartOf(kind, periodMsOf(probe))
+    const delayEndMs = startedAtMs + (probe.initialDelaySeconds ?? 0) * 1000
+    const dueAtMs = firstTickMs({ kind, tickerStartMs, delayEndMs }, probe, clock)
+    return {
       kind,
       verdict: 'unknown',
       consecutive: 0,
       lastOk: false,
-      dueAtMs: startedAtMs + (probe.initialDelaySeconds ?? 0) * 1000
+      tickerStartMs,
+      delayEndMs,
+      dueAtMs,
+      isRunning: false
     }
-  return {
-    startup: state('startup', container.startupProbe),
-    readiness: state('readiness', container.readinessProbe),
-    liveness: state('liveness', container.livenessProbe)
   }
+  return { startup: state('startup'), readiness: state('readiness'), liveness: state('liveness') }
+}
+
+/** Returns the first tick that is still to come and is not skipped. */
+function firstTickMs(
+  { kind, tickerStartMs, delayEndMs }: Pick<ProbeState, 'kind' | 'tickerStartMs' | 'delayEndMs'>,
+  probe: Probe,
+  { nowMs, waitMsMax }: ProbeClock
+): number {
+  // Upstream counts the delay from the start time in the pod's status, which has whole seconds.
+  const afterMs = Math.max(nowMs, Math.floor(delayEndMs / 1000) * 1000 - 1)
+  const periodMs = kind === 'readiness' ? Math.min(periodMsOf(probe), unreadyWaitMsMax) : periodMsOf(probe)
+  const tickMs = afterMs < tickerStartMs ? tickerStartMs : afterMs + untilNextTickMs(afterMs - tickerStartMs, periodMs)
+  return Math.min(tickMs, Math.max(nowMs, delayEndMs) + waitMsMax)
 }
 
 /** `verdictOf` says what a restarted kubelet knows of a probe. */
-export function adoptedProbeStates(
-  container: Container,
-  startedAtMs: number,
-  { clusterMs, random }: { readonly clusterMs: number; readonly random: () => number },
+export function withVerdicts(
+  { startup, readiness, liveness }: ProbeStates,
   verdictOf: (kind: ProbeKind) => ProbeState['verdict']
 ): ProbeStates {
-  const adopt = (state: ProbeState | undefined): ProbeState | undefined => {
-    if (state === undefined) return undefined
-    const beginsAtMs = clusterMs + Math.ceil(random() * periodMsOf(probeOf(container, state.kind) ?? {}))
-    return { ...state, verdict: verdictOf(state.kind), dueAtMs: Math.max(state.dueAtMs, beginsAtMs) }
-  }
-  const { startup, readiness, liveness } = newProbeStates(container, startedAtMs)
-  return { startup: adopt(startup), readiness: adopt(readiness), liveness: adopt(liveness) }
+  const known = (state: ProbeState | undefined): ProbeState | undefined =>
+    state && { ...state, verdict: verdictOf(state.kind) }
+  return { startup: known(startup), readiness: known(readiness), liveness: known(liveness) }
+}
+
+/** Applies a sync of the pod. A ticker that has not started yet is left alone. */
+export function triggerReadiness(probes: ProbeStates, container: Container, clock: ProbeClock): ProbeStates {
+  const { startup, readiness } = probes
+  const { nowMs } = clock
+  if (readiness === undefined || passes(readiness) || !passes(startup) || readiness.tickerStartMs > nowMs) return probes
+  const restarted = { ...readiness, tickerStartMs: nowMs }
+  const dueAtMs = readiness.delayEndMs <= nowMs ? nowMs : firstTickMs(restarted, container.readinessProbe ?? {}, clock)
+  return { ...probes, readiness: { ...restarted, dueAtMs } }
+}
+
+/** Drops the ticks that the other probes have skipped until the startup probe passed. */
+export function resumeAfterStartup(probes: ProbeStates, container: Container, clock: ProbeClock): ProbeStates {
+  const resumed = (state: ProbeState | undefined): ProbeState | undefined =>
+    state && { ...state, dueAtMs: firstTickMs(state, probeOf(container, state.kind) ?? {}, clock) }
+  return { startup: probes.startup, readiness: resumed(probes.readiness), liveness: resumed(probes.liveness) }
 }
 
 /** Ends the assumption that a probe passes. A startup probe then skips a period, as it does upstream. */
@@ -115,8 +164,8 @@ export function dueProbes(
   for (const kind of isTerminating ? terminatingKinds : kinds) {
     const state = probes[kind]
     if (state === undefined || !isActive(probes, kind)) continue
-    if (state.dueAtMs <= nowMs) due.push(kind)
-    else wakeAtMs = Math.min(wakeAtMs, state.dueAtMs)
+    if (state.dueAtMs > nowMs) wakeAtMs = Math.min(wakeAtMs, state.dueAtMs)
+    else if (!state.isRunning) due.push(kind)
   }
   return { due, wakeAtMs }
 }
@@ -131,10 +180,15 @@ export function awaitedProbe(probes: ProbeStates, untilMs = 0): ProbeState | und
   return state.consecutive === 0 || state.lastOk || state.dueAtMs <= untilMs ? state : undefined
 }
 
-/** Returns the probes with each due time moved earlier by `byMs`. */
+/** Returns the probes with all their times moved earlier by `byMs`. */
 export function moveProbesEarlier({ startup, readiness, liveness }: ProbeStates, byMs: number): ProbeStates {
   const moved = (state: ProbeState | undefined): ProbeState | undefined =>
-    state && { ...state, dueAtMs: state.dueAtMs - byMs }
+    state && {
+      ...state,
+      tickerStartMs: state.tickerStartMs - byMs,
+      delayEndMs: state.delayEndMs - byMs,
+      dueAtMs: state.dueAtMs - byMs
+    }
   return { startup: moved(startup), readiness: moved(readiness), liveness: moved(liveness) }
 }
 
@@ -145,18 +199,29 @@ function isActive(probes: ProbeStates, kind: ProbeKind): boolean {
   return kind === 'readiness' || liveness?.verdict !== 'failure'
 }
 
-/** Records that a probe has started, so that it is not due again for one period. */
+/** Records that a probe has started, so that it is not due again before its next tick. */
 export function markProbeStarted(probes: ProbeStates, kind: ProbeKind, probe: Probe, nowMs: number): ProbeStates {
   const state = probes[kind]
-  return state === undefined ? probes : { ...probes, [kind]: { ...state, dueAtMs: nowMs + periodMsOf(probe) } }
+  if (state === undefined) return probes
+  const isUnready = kind === 'readiness' && !passes(state)
+  const periodMs = isUnready ? Math.min(periodMsOf(probe), unreadyWaitMsMax) : periodMsOf(probe)
+  const dueAtMs = nowMs + untilNextTickMs(nowMs - state.dueAtMs, periodMs)
+  return { ...probes, [kind]: { ...state, dueAtMs, isRunning: true } }
 }
 
-export function recordProbeResult(probes: ProbeStates, kind: ProbeKind, probe: Probe, success: boolean): ProbeStates {
+/** `success` is undefined if the probe could not be run. Upstream also discards such a result. */
+export function recordProbeResult(
+  probes: ProbeStates,
+  kind: ProbeKind,
+  probe: Probe,
+  success: boolean | undefined
+): ProbeStates {
   const state = probes[kind]
   if (state === undefined) return probes
+  if (success === undefined) return { ...probes, [kind]: { ...state, isRunning: false } }
   const consecutive = state.consecutive > 0 && state.lastOk === success ? state.consecutive + 1 : 1
   const threshold = success ? (probe.successThreshold ?? 1) : (probe.failureThreshold ?? 3)
   // Until there is a verdict, readiness and startup probes count as failed, and a liveness probe counts as passed.
   const verdict = consecutive < threshold ? state.verdict : success ? 'success' : 'failure'
-  return { ...probes, [kind]: { ...state, verdict, consecutive, lastOk: success } }
+  return { ...probes, [kind]: { ...state, verdict, consecutive, lastOk: success, isRunning: false } }
 }

@@ -74,6 +74,11 @@ export class StatusWriter {
     this.#holdFlow = this.#host.ctx.run(this.#resumeLater())
   }
 
+  /** Lets a pause last until the relist that shows the restart. */
+  prolongHold(): void {
+    if (this.#holdFlow !== undefined) this.hold()
+  }
+
   *#resumeLater(): Flow<void> {
     yield* sleep('monotonic', holdMs)
     this.#holdFlow = undefined

@@ -1,8 +1,5 @@
 // Manages the volumes of one pod from their first mount until the pod terminates, and keeps them in sync with the
 // ConfigMaps, Secrets and labels that they project.
-//
-// Changes reach running containers immediately and all together. Upstream applies them at the next sync, which can be
-// minutes later.
 
 import { type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
@@ -34,10 +31,7 @@ import {
 
 /** Where upstream's plugin mounts the devices of local volumes. */
 const localMounts = '/var/lib/kubelet/plugins/kubernetes.io/local-volume/mounts'
-/**
- * These bounds match upstream's mount back-off. The objects that a volume waits for are also watched, which can trigger
- * an earlier retry.
- */
+/** The bounds of upstream's mount back-off. */
 export const mountRetryMs = { min: 500, max: 122_000 }
 const rootCa = 'kube-root-ca.crt'
 const watchPollMs = 5
@@ -53,8 +47,8 @@ const tokenKeyOf = ({ audience, seconds }: TokenSpec): string => `${seconds} ${a
 export interface PodVolumesOwner {
   readonly pod: Pod
   readonly podIp: string
-  /** Called when a source has changed, so that a failed mount may now succeed. */
-  retryMount(): void
+  /** Called when a failed mount may now succeed, or `refresh` would change the files. */
+  handleSourceChange(): void
 }
 
 export class PodVolumes {
@@ -325,7 +319,7 @@ export class PodVolumes {
 
   /** Waits briefly for the certificates, so that a fast signer causes no FailedMount event. */
   *#startCertificates(): Flow<void> {
-    const sources = new CertificateSources(this.#host, this.#owner.pod, () => this.#sourceChanged())
+    const sources = new CertificateSources(this.#host, this.#owner.pod, () => this.#owner.handleSourceChange())
     this.#certificates = sources
     for (let waitMs = watchPollMs; waitMs < watchTimeoutMs && sources.isWaiting; waitMs *= 2)
       yield* sleep('monotonic', waitMs)
@@ -409,12 +403,7 @@ export class PodVolumes {
     if (this.#objects.get(key)?.metadata.resourceVersion === object?.metadata.resourceVersion) return
     if (object === undefined) this.#objects.delete(key)
     else this.#objects.set(key, object)
-    this.#sourceChanged()
-  }
-
-  #sourceChanged(): void {
-    if (this.#files === undefined) this.#owner.retryMount()
-    else this.refresh()
+    this.#owner.handleSourceChange()
   }
 
   #reportFailure({ volume, message, step = 'SetUp' }: VolumesResult & { ok: false }): void {

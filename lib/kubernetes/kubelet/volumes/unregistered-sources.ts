@@ -13,12 +13,13 @@ import { mountRetryMs } from './pod-volumes.js'
 interface AdoptedPod {
   readonly pod: Pod
   readonly ending: PodTermination | undefined
+  readonly hasCompleted: boolean
   readonly isFinished: boolean
 }
 
 /** Call this after the first sync of each pod. */
 export function reportUnregisteredSources(host: NodeHost, adopted: readonly AdoptedPod[]): void {
-  const isEnding = ({ ending, isFinished }: AdoptedPod): boolean => ending !== undefined || isFinished
+  const isEnding = ({ ending, hasCompleted }: AdoptedPod): boolean => ending !== undefined || hasCompleted
   const ending = adopted.filter(worker => isEnding(worker) && !isTerminal(worker.pod))
   if (ending.length === 0) return
   const running = adopted.filter(worker => !isEnding(worker))

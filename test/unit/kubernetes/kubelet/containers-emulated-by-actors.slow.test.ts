@@ -70,9 +70,10 @@ t.test('a crash loop doubles the back-off, counts restarts and keeps the previou
     cluster.until('back-off', () => waiting() && cluster.status('web')?.restartCount === restarts)
     const from = cluster.world.nowMs
     cluster.until('restart', () => cluster.status('web')?.restartCount === restarts + 1, 200_000)
-    gaps.push(Math.round((cluster.world.nowMs - from) / 10_000))
+    gaps.push((cluster.world.nowMs - from) / 1000)
   }
-  t.strictSame(gaps, [1, 2, 4, 8])
+  for (const [index, backOffS] of [10, 20, 40, 80].entries())
+    t.ok(gaps[index] > backOffS - 1 && gaps[index] < backOffS + 16, `the first sync after ${backOffS} s restarts it`)
   t.hasStrict(cluster.status('web')?.lastState, { terminated: { exitCode: 7, reason: 'Error' } })
   t.ok(
     cluster

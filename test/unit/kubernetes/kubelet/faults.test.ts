@@ -3,7 +3,6 @@
 import t from 'tap'
 import type { SupervisorProtocol } from '../../../../actors/supervisor.js'
 import type { PodFault } from '../../../../lib/kubernetes/kubelet/index.js'
-import { relistPeriodMs } from '../../../../lib/kubernetes/kubelet/pods/runtime-monitor.js'
 import type { Ref } from '../../../../lib/runtime/actor/index.js'
 import { Cluster, kubeletAddress } from './single-node-cluster.js'
 
@@ -36,7 +35,7 @@ for (const runtime of ['simulated', 'stand-in'] as const) {
     cluster.create('once', { containers: [main], restartPolicy: 'Never' })
     cluster.until('ready', () => cluster.ready('a') && cluster.ready('once'))
     const kill = (name: string, only = {}) =>
-      cluster.world.client.call(kubeletAddress, 1000, 'killPod', { namespace: 'default', name, ...only })
+      cluster.world.client.call(kubeletAddress, 5000, 'killPod', { namespace: 'default', name, ...only })
     t.strictSame(kill('a', { container: 'side' }), { ok: true, value: ['side'] })
     cluster.until('restarted', () => cluster.status('a', 1)?.restartCount === 1 && cluster.ready('a'))
     t.hasStrict(cluster.status('a', 1)?.lastState, { terminated: { exitCode: 137, reason: 'Error' } })
@@ -161,26 +160,4 @@ t.test('`isPodPaused` returns false for a running pod immediately after a kubele
   let reply = ask()
   for (let tries = 0; !reply.ok && tries < 100_000; tries++) reply = ask()
   t.strictSame(reply, { ok: true, value: false })
-})
-
-t.test('the exit of a long-running server is noticed at the next relist, and other exits at once', async t => {
-  const cluster = new Cluster({ args: { unknownImages: 'simulate' } })
-  const { world } = cluster
-  cluster.create('server', { containers: [main] })
-  cluster.create('job', { containers: [main], restartPolicy: 'OnFailure' })
-  cluster.create('marker', { containers: [main] })
-  cluster.advance(4 * relistPeriodMs)
-  // This kill is confirmed just after a relist.
-  world.client.call(kubeletAddress, 5_000, 'killPod', { namespace: 'default', name: 'marker' })
-  cluster.create('young', { containers: [main] })
-  cluster.until('ready', () => cluster.ready('young'))
-  const names = ['server', 'job', 'young']
-  for (const name of names) world.client.tell(kubeletAddress, 'killPod', { namespace: 'default', name })
-  cluster.advance(relistPeriodMs / 2)
-  t.strictSame(
-    names.map(name => cluster.status(name)?.restartCount),
-    [0, 1, 1]
-  )
-  cluster.advance(relistPeriodMs)
-  t.equal(cluster.status('server')?.restartCount, 1)
 })

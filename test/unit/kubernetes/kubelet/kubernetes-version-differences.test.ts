@@ -54,7 +54,9 @@ const exiting = (code: number) => ({
 
 for (const runtime of ['stand-in', 'simulated'] as const) {
   t.test(`${runtime}: a rule restarts all containers, once for each exit`, async t => {
-    const cluster = new Cluster({ args: { runtime, gates, startDelayMs: 500, unknownImages: 'simulate' } })
+    const cluster = new Cluster({
+      args: { runtime, gates, startDelayMs: 500, unknownImages: 'simulate', timing: { relistPeriodMs: 0 } }
+    })
     cluster.create('p', restarting, exiting(42))
     cluster.create('other', restarting, exiting(1))
     for (const round of [1, 2]) {

@@ -394,7 +394,7 @@ t.test('a CSI volume is staged once per node and is released even after a kubele
   driver.error = ''
   cluster.until('the pod is gone', () => cluster.pod('web') === undefined)
   t.equal(driver.calls.at(-1), 'NodeUnstageVolume')
-  t.equal(driver.files.get('/root/volumes.json'), '[]')
+  cluster.until('no volume is left', () => driver.files.get('/root/volumes.json') === '[]')
 })
 
 const emptyResponse = { envs: [], mounts: [], cdiDevices: [] }

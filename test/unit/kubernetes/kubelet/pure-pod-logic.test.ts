@@ -408,7 +408,7 @@ t.test('probes respect their thresholds and delays, and the startup probe runs f
     readinessProbe: probe,
     livenessProbe: { ...probe, successThreshold: 1 }
   }
-  let probes = newProbeStates(container, nowMs)
+  let probes = newProbeStates(container, nowMs, { nowMs, waitMsMax: 0 }, () => nowMs + 60_000)
   t.strictSame(dueProbes(probes, nowMs).due, ['startup'])
   t.hasStrict(healthOf(probes), { started: false, ready: false, failedProbe: undefined })
   probes = recordProbeResult(markProbeStarted(probes, 'startup', {}, nowMs), 'startup', {}, true)

@@ -48,26 +48,29 @@ t.test('a kubelet restart during a pull keeps the sandbox, and deleting the pod 
   t.equal(images.size, 0, 'the pull was cancelled')
 })
 
-t.test('a container sees ConfigMap changes made during its pull, and unenforced settings cause a warning', async t => {
-  const { cluster, calls, configs } = startNode()
-  const path = '/api/v1/namespaces/default/configmaps'
-  cluster.call('POST', path, {
-    apiVersion: 'v1',
-    kind: 'ConfigMap',
-    metadata: { name: 'c', namespace: 'default' },
-    data: { key: 'old' }
-  })
-  const container = {
-    volumeMounts: [{ name: 'c', mountPath: '/c' }],
-    securityContext: { appArmorProfile: { type: 'RuntimeDefault' } }
+t.test(
+  'a ConfigMap that changes during a pull waits for the next sync, and unenforced settings cause a warning',
+  async t => {
+    const { cluster, calls, configs } = startNode()
+    const path = '/api/v1/namespaces/default/configmaps'
+    cluster.call('POST', path, {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: 'c', namespace: 'default' },
+      data: { key: 'old' }
+    })
+    const container = {
+      volumeMounts: [{ name: 'c', mountPath: '/c' }],
+      securityContext: { appArmorProfile: { type: 'RuntimeDefault' } }
+    }
+    cluster.create('web', { ...specWith('slow', container), volumes: [{ name: 'c', configMap: { name: 'c' } }] })
+    cluster.until('it pulls', () => calls.length === 2)
+    cluster.call('PATCH', `${path}/c`, { data: { key: 'new' } })
+    cluster.until('it is ready', () => cluster.ready('web'))
+    t.strictSame(configs[0]?.volumes[0]?.files, { key: 'old' })
+    t.match(cluster.events('web').join('\n'), /^NotEnforced: appArmorProfile /m)
   }
-  cluster.create('web', { ...specWith('slow', container), volumes: [{ name: 'c', configMap: { name: 'c' } }] })
-  cluster.until('it pulls', () => calls.length === 2)
-  cluster.call('PATCH', `${path}/c`, { data: { key: 'new' } })
-  cluster.until('it is ready', () => cluster.ready('web'))
-  t.strictSame(configs[0]?.volumes[0]?.files, { key: 'new' })
-  t.match(cluster.events('web').join('\n'), /^NotEnforced: appArmorProfile /m)
-})
+)
 
 t.test('an image pull tries the matching credentials from dockerconfigjson and dockercfg Secrets', async t => {
   const { cluster, calls } = startNode()

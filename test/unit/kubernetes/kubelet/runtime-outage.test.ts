@@ -27,6 +27,11 @@ t.test('a dead runtime makes the node not ready, and its pods keep their status 
   cluster.advance(20_000)
   t.hasStrict(readyOf(cluster), down)
   t.ok(cluster.events('worker-1').includes('NodeNotReady: Node worker-1 status is now: NodeNotReady'))
+  cluster.advance(150_000)
+  t.match(
+    readyOf(cluster).message,
+    /^\[container runtime is down, PLEG is not healthy: .* 3m\d.* ago; threshold is 3m0s]$/
+  )
   t.strictSame(cluster.status('a'), before)
   cluster.world.client.call('root/worker-1', 1_000, 'release', held)
   cluster.advance(15_000)

@@ -307,7 +307,7 @@ t.test("a running pod's token is renewed after 80% of its lifetime", async t => 
   t.ok(tokenIssuedAt() > second)
 })
 
-t.test('a pod starts as soon as its missing Secret is created, even after a long wait', async t => {
+t.test('a pod whose missing Secret is created starts at the next retry of its mount', async t => {
   const cluster = new Cluster()
   cluster.create('web', {
     containers: [
@@ -327,7 +327,9 @@ t.test('a pod starts as soon as its missing Secret is created, even after a long
     metadata: { name: 'key', namespace: 'default' },
     data: {}
   })
-  cluster.until('ready', () => cluster.ready('web'), 1_000)
+  cluster.advance(25_000)
+  t.notOk(cluster.ready('web'))
+  cluster.until('ready', () => cluster.ready('web'), 5_000)
 })
 
 t.test("a container's status has the termination message from its file or its log", async t => {

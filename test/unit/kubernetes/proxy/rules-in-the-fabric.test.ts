@@ -4,7 +4,7 @@ import t from 'tap'
 import { fabric } from '../../../../actors/fabric.js'
 import { kubeProxy } from '../../../../actors/kube-proxy.js'
 import { ApiClient, resources } from '../../../../lib/kubernetes/client/index.js'
-import { minSyncPeriodMs, RuleSync, syncDurationMs } from '../../../../lib/kubernetes/proxy/index.js'
+import { defaultProxyTiming, RuleSync } from '../../../../lib/kubernetes/proxy/index.js'
 import { ask } from '../../../../lib/runtime/actor/index.js'
 import { World } from '../../../../lib/runtime/sim/index.js'
 import { FakeStore, fakeApiserver } from '../client/fake-api.js'
@@ -13,6 +13,7 @@ const [host, podOn1, podOn2] = ['127.0.0.1', '127.8.1.7', '127.8.2.7']
 const apiservers = ['control-0/apiserver']
 const web = { name: 'web', namespace: 'default' }
 const clusterIP = '127.9.0.10'
+const { minSyncPeriodMs, syncDurationMs } = defaultProxyTiming
 const quietMs = 3 * minSyncPeriodMs
 
 /**
@@ -76,13 +77,15 @@ function start(spec = {}) {
   return { wait, call, startProxy, killProxy, setEndpoints, connect, reach }
 }
 
-t.test('an endpoint is removed by the next sync, and added at once', async t => {
+t.test('an endpoint is added or removed by the next sync', async t => {
   const { wait, setEndpoints, reach } = start()
   setEndpoints(2)
   t.equal(reach(podOn1), '2,3', 'a sync takes time')
   wait(syncDurationMs)
   t.equal(reach(podOn1), '2')
   setEndpoints(2, 4)
+  t.equal(reach(podOn1), '2')
+  wait(minSyncPeriodMs + syncDurationMs)
   t.equal(reach(podOn1), '2,4')
   setEndpoints(4)
   wait(minSyncPeriodMs / 2)
@@ -123,10 +126,11 @@ t.test('a stopped node serves no NodePort', async t => {
 
 t.test('the host keeps its session affinity when the rules of a node become stale', async t => {
   for (const index of [1, 2]) {
-    const { killProxy, setEndpoints, connect } = start({ sessionAffinity: 'ClientIP' })
+    const { wait, killProxy, setEndpoints, connect } = start({ sessionAffinity: 'ClientIP' })
     const [first] = connect(host)
     killProxy(index)
     setEndpoints(1, 2, 3)
+    wait(quietMs)
     t.equal(connect(host)[0], first)
   }
 })
@@ -142,14 +146,14 @@ t.test('a kube-proxy explains the decisions that the fabric made for its node', 
   )
 })
 
-t.test('a pending removal is a delay that `settled()` skips at once', async t => {
-  const sync = new RuleSync({ timer: () => undefined }, syncDurationMs, () => undefined)
+t.test('a pending change is a delay that `settled()` skips at once', async t => {
+  const sync = new RuleSync({ timer: () => undefined }, defaultProxyTiming, () => undefined)
   for (const revision of [1, 2]) {
     const rule = { name: 'web', endpoints: [{ address: `127.8.1.${revision}`, port: 80 }], endpointsInside: [] }
     sync.update(new Map([['web', { rules: [rule], revision }]]))
   }
-  const state = () => [sync.applied.get('web').revision, sync.delays().map(({ inMs }) => inMs)]
-  t.strictSame(state(), [1, [0]])
+  const state = () => [sync.applied.get('web')?.revision, sync.delays().map(({ inMs }) => inMs)]
+  t.strictSame(state(), [undefined, [0]])
   sync.delays()[0].skip()
   t.strictSame(state(), [2, []])
 })
