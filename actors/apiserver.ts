@@ -88,9 +88,9 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
     httpStalled: (_ctx, { server }, { id }) => server.httpStalled(id),
 
     // The server's flows send these messages to their own actor, to wait for the watch cache, a queue or another flow.
-    fresh(ctx, { server }) {
+    fresh(ctx, { server }, read) {
       const reply = ctx.defer()
-      server.reflector.awaitFresh(reply)
+      server.reflector.awaitFresh(reply, read?.prefix)
       return reply
     },
     reach(ctx, { server }, { revision }) {

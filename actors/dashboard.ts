@@ -60,6 +60,8 @@ interface DashboardState {
 const listenTimeoutMs = 5_000
 const controlTimeoutMs = 5_000
 const pollIntervalMs = 50
+/** The dashboard has to show a fault while it lasts, so it soon gives up a silent member of the store. */
+const storeTiming = { resendAfterMs: 1_000, keepaliveMs: 0, keepaliveTimeoutMs: 1_000 }
 const address = '127.0.0.1'
 
 export const dashboard: Actor<DashboardProtocol, DashboardArgs, DashboardState, 'look'> = {
@@ -73,7 +75,7 @@ export const dashboard: Actor<DashboardProtocol, DashboardArgs, DashboardState, 
       supervisor === undefined ? undefined : () => discoverStores(supervisor as Ref<SupervisorProtocol>)
     const recorder = new ClusterRecorder(
       ctx,
-      new StoreClient(stores, ctx, findStores),
+      new StoreClient(stores, ctx, { find: findStores, timing: storeTiming }),
       apiservers as readonly ApiserverRef[]
     )
     const server = new DashboardServer(

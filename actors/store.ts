@@ -45,7 +45,6 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
   ports: [disk, cryptoPort],
   mailboxMax: 100_000,
   backgroundTimers: ['wake', 'commitNotifications'] satisfies MemberTimer[],
-  exactTimers: ['heartbeatMissed'] satisfies MemberTimer[],
 
   init(ctx, config) {
     const state: StoreState = {
@@ -90,7 +89,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
       peers.monitorIfRestarted(ctx, ctx.from)
       if (member === undefined) return peers.addContact(ctx.from)
       if (member.removal.isRemoved(ctx.from)) return member.removal.notify(ctx, ctx.from)
-      member.ticker.hearFromPeer(ctx)
+      member.ticker.catchUp(ctx)
       for (const message of messages) {
         member.elections.history.observeMessage(ctx, message)
         if (message.type === 'snapshot') ctx.run(member.snapshotReceiver.receive(ctx, message))
@@ -99,9 +98,8 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
     },
     // The playground sends this to force an election. The real election timeout runs on the `wake` timer.
     timeOut: (ctx, { member }) => member?.elections.campaign(ctx),
-    leads: (_ctx, { member }, { term }) => ({ leads: member?.raft.isLeader === true && member.raft.term === term }),
     currentTerm(_ctx, { member, hasLostData }) {
-      if (member !== undefined) return { term: member.raft.term }
+      if (member !== undefined) return { term: member.raft.term, lastIndex: member.raft.lastIndex }
       return hasLostData ? { term: null } : recovering()
     },
     transferLeadership: (ctx, { member }, { to }) => member?.elections.transferLeadership(ctx, to) ?? recovering(),
@@ -152,7 +150,6 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
     if (member === undefined) return
     member.compactor.compactExcess(ctx.clusterMs)
     member.ticker.catchUp(ctx)
-    member.followerLag.observe(ctx)
     member.raftLoop.run(ctx)
 
     // The loop may have applied entries, or ended this member's leadership.
@@ -189,9 +186,6 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
       member.placement.retry(ctx)
     },
     continueBatch: () => undefined, // The runtime calls `settled` after this turn.
-    heartbeatMissed: () => undefined, // This timer and the next only shorten the steps of an advance.
-    heartbeatOverdue: () => undefined,
-    earlyCampaign: (ctx, { member }) => member?.elections.campaignIfLeaderless(ctx),
     commitNotifications: (ctx, { member }) => member?.outbox.sendDueNotifications(ctx),
     resumeWatches: (ctx, { member }) => member?.watches.resumeThrottled(ctx),
     compact(ctx, state) {
@@ -212,7 +206,8 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
 
   down(ctx, { member, peers }, peer) {
     peers.markDead(peer)
-    member?.elections.handlePeerDown(ctx, peer)
+    member?.ticker.catchUp(ctx)
+    member?.raft.peerDown(peer)
   },
 
   sink(_ctx, { member }, sink, event) {
@@ -220,9 +215,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
   },
 
   details: ({ member }) =>
-    member === undefined
-      ? { facts: { role: 'recovering' } }
-      : describeRaft(member.raft, member.ticker, member.elections.earlyCampaignMs)
+    member === undefined ? { facts: { role: 'recovering' } } : describeRaft(member.raft, member.ticker)
 }
 
 /** Recovers the member's state from its disk or from the leader, and then starts to serve requests. */
@@ -238,14 +231,13 @@ function* start(ctx: MemberContext, state: StoreState): Flow<void> {
     return leave(ctx, state)
   }
   const member = createMember(config, recovered, peers, ctx)
-  const { raft, stateMachine, elections } = member
-  yield* elections.releaseLeaseOnClusterStart(ctx)
+  const { raft, stateMachine, firstElection } = member
   state.member = member
   peers.monitorAll(ctx, raft.membership)
   scheduleCompaction(ctx, state)
   for (const timer of ['progress', 'corruption'] as const) schedulePeriodic(ctx, config, timer)
   ctx.log('recovered', { term: raft.term, index: stateMachine.appliedIndex, revision: stateMachine.mvcc.revision })
-  yield* elections.campaignAtStart(ctx)
+  yield* firstElection.hasten(ctx)
 }
 
 function scheduleCompaction(ctx: MemberContext, state: StoreState): void {

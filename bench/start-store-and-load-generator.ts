@@ -54,9 +54,4 @@ export async function startStore(timing: Timing = {}): Promise<StoreRuntime> {
 }
 
 export const startMember = (runtime: ClusterRuntime, member: string, timing: Timing = {}): Promise<void> =>
-  runtime.startActor(
-    member,
-    'store',
-    { clusterId: 'bench', members: storeMembers, leaseReads: true, ...timing },
-    member
-  )
+  runtime.startActor(member, 'store', { clusterId: 'bench', members: storeMembers, ...timing }, member)

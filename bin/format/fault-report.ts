@@ -68,15 +68,6 @@ export function milestoneLines(impact: FaultImpact): string[] {
   return lines
 }
 
-/** Warns against taking the time of an election for that of a real cluster. */
-export const electionNoteLines = ({ isElectionQuick }: FaultImpact): string[] =>
-  isElectionQuick
-    ? [
-        'etcd is slower, and takes 1 to 2 s to elect a leader:',
-        '  `kabuki up --election-timeout 1000` gives the store its timing'
-      ]
-    : []
-
 export const lagLine = (lagMs: number): string =>
   `this report is ${formatDurationUs(Math.round(lagMs / 1000) * 1e6)} behind the cluster`
 

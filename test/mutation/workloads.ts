@@ -35,7 +35,8 @@ export type MutationWorkload =
   | WorkloadFor<'auth', StoreRunConfig>
   | WorkloadFor<'cluster', ClusterRunConfig>
 
-const shortTimeouts = { heartbeatTicks: 1, electionTicks: 3, electionJitterTicks: 4, retryTicks: 2 }
+const shortTimeouts = { heartbeatTicks: 1, electionTicks: 3, electionJitterTicks: 4 }
+const zoo = { clusterId: 'zoo', heartbeatIntervalMs: 80, electionTimeoutMs: 400 }
 
 const compactionMix: StoreMix = {
   put: 4,
@@ -184,23 +185,6 @@ export const mutationWorkloads = {
     runner: 'store',
     overrides: { movesEveryMs: 100, replaceShare: 0.8, safetyMs: 8000 }
   },
-  // This runs stores with lease reads, whose leaders are paused, or isolated from their peers but not from readers.
-  leaseReads: {
-    runner: 'store',
-    overrides: {
-      members: ['control-0/store', 'control-1/store', 'control-2/store'],
-      stranded: 0,
-      safetyMs: 8000,
-      troubles: ['isolate', 'pauseMachine'],
-      troubleEveryMs: 400,
-      troubleLastsMsMax: 3000,
-      leaderShare: 0.9,
-      readers: 4,
-      remoteClients: false,
-      timeoutMs: 1000,
-      args: { clusterId: 'zoo', leaseReads: true }
-    }
-  },
   // This runs stores whose members are added, promoted and removed, ten times a second.
   membershipChanges: {
     runner: 'store',
@@ -234,7 +218,7 @@ export const mutationWorkloads = {
       restartMs: 50,
       syncUs: 20_000,
       args: {
-        clusterId: 'zoo',
+        ...zoo,
         snapshots: { entriesMax: 5, bytesMax: 4096 },
         segmentBytesMax: 1024,
         raft: { tailEntriesMax: 0 }
@@ -251,7 +235,7 @@ export const mutationWorkloads = {
       troubleLastsMsMax: 2000,
       restartMs: 50,
       valueBytesMax: 1024,
-      args: { clusterId: 'zoo', roomBytes: 8192 }
+      args: { ...zoo, roomBytes: 8192 }
     }
   },
   // This runs three store members whose disks fill up, often all at once, and one of which is never healed.
@@ -265,7 +249,7 @@ export const mutationWorkloads = {
       troubleEveryMs: 100,
       troubleLastsMsMax: 6000,
       valueBytesMax: 1024,
-      args: { clusterId: 'zoo', roomBytes: 8192 }
+      args: { ...zoo, roomBytes: 8192 }
     }
   },
   // This runs stores that lose power on slow disks, often in the middle of a large save.
@@ -343,7 +327,7 @@ export const mutationWorkloads = {
       troubleLastsMsMax: 500,
       restartMs: 50,
       perSecond: 200,
-      args: { clusterId: 'zoo', snapshots: { entriesMax: 5, bytesMax: 4096 }, raft: { tailEntriesMax: 0 } }
+      args: { ...zoo, snapshots: { entriesMax: 5, bytesMax: 4096 }, raft: { tailEntriesMax: 0 } }
     }
   },
   // This runs stores with disk corruption on one member, while members crash or are isolated.
@@ -438,7 +422,7 @@ export const mutationWorkloads = {
         onlookers: 0,
         meddle: 0
       },
-      args: { clusterId: 'zoo', leaseCheckpointEveryMs: 2500 }
+      args: { ...zoo, leaseCheckpointEveryMs: 2500 }
     }
   },
   // This runs stores whose administrators constantly grant and revoke permissions, and whose members recover from
@@ -463,7 +447,7 @@ export const mutationWorkloads = {
         nobodies: 0.1,
         mix: { role: 6, permission: 6, password: 2, user: 1, roles: 1, switch: 1, query: 2 }
       },
-      args: { clusterId: 'zoo', snapshots: { entriesMax: 20, bytesMax: 65_536 }, raft: { tailEntriesMax: 0 } }
+      args: { ...zoo, snapshots: { entriesMax: 20, bytesMax: 65_536 }, raft: { tailEntriesMax: 0 } }
     }
   },
   // This runs two apiservers, one node and many users; apiservers and store leaders die, and all are cut off now and

@@ -45,13 +45,12 @@ t.test('a follower that is cut off from its leader stalls the requests of an API
 })
 
 t.test('a killed follower stalls nothing', async t => {
-  const cluster = startWithFault({ electionTimeoutMs: 1000 }, 'kill', ['control-2/store'], { stayDown: true })
+  const cluster = startWithFault({}, 'kill', ['control-2/store'], { stayDown: true })
   t.equal(countStalls(cluster, 6, write), 0)
 })
 
-t.test("a silent follower stalls requests only with etcd's timing, and only until its connection closes", async t => {
-  t.equal(countStalls(startWithFault({}, 'pause', ['control-2/store']), 6, write), 0)
-  const cluster = startWithFault({ electionTimeoutMs: 1000 }, 'pause', ['control-2/store'])
+t.test('a silent follower stalls requests only until its connection closes', async t => {
+  const cluster = startWithFault({}, 'pause', ['control-2/store'])
   t.ok(countStalls(cluster, 9, write) > 0)
   t.equal(countStalls(cluster, 6, write), 0)
 })

@@ -6,13 +6,7 @@ import type { FirstWrite } from '../../../lib/hosts/threads/index.js'
 import { type FaultImpact, isSettled } from '../../../lib/observability/history/story/index.js'
 import { lagMsMax } from '../../../lib/tools/dashboard/stream/index.js'
 import { exitCodeOf } from '../../../lib/tools/findings/index.js'
-import {
-  electionNoteLines,
-  FaultReportLines,
-  faultReportJson,
-  milestoneLines,
-  verdictLines
-} from '../../format/fault-report.js'
+import { FaultReportLines, faultReportJson, milestoneLines, verdictLines } from '../../format/fault-report.js'
 import { Interruption } from '../../interrupt-signals.js'
 import { wrapOnTerminal } from '../../output.js'
 import { type CommandOptions, callCluster, printResult } from '../control-client.js'
@@ -60,7 +54,7 @@ export async function injectAndWait(
       printLines([...lines.next(report, isLast), ...follower.lagLines(isLast)])
       if (!isLast) continue
       const verdict = verdictLines(report, report.isInForce ? [injected.id] : [])
-      const text = [...milestoneLines(report), ...verdict, ...electionNoteLines(report)].join('\n')
+      const text = [...milestoneLines(report), ...verdict].join('\n')
       printResult(
         options,
         { ...injected, ...faultReportJson(report), isInForce: report.isInForce, lagMs: follower.lagMs ?? null },

@@ -241,12 +241,12 @@ function addStoreOptions(up: Command): void {
     )
     .option(
       '--heartbeat-interval <ms>',
-      'time between the leader’s heartbeats; default: 200, or 100 with --election-timeout',
+      'time between the leader’s heartbeats; default: 100',
       integerParser(heartbeatIntervalRangeMs.min, heartbeatIntervalRangeMs.max)
     )
     .option(
       '--election-timeout <ms>',
-      'how long a member waits for its leader before it starts an election; default: 450, or 1000 with --heartbeat-interval',
+      'how long a member waits for its leader before it starts an election; default: 1000, or 500 with --timing quick',
       integerParser(electionTimeoutRangeMs.min, electionTimeoutRangeMs.max)
     )
     .option(

@@ -211,7 +211,6 @@ function environmentOf(
     hasThreads: true as const,
     ...(options.usesMainThread === true && { usesMainThread: true as const }),
     ...(options.runsMocks === true && { runsMocks: true as const }),
-    hasOneClock: true,
     ...(options.apiHost === undefined ? {} : { apiHost: options.apiHost }),
     apiPort: port,
     controlSocket: controlSocketPath(dataDir),

@@ -152,7 +152,11 @@ function createStorage(ctx: ServerContext, options: ServerOptions) {
   const cache = new WatchCache(catalogue)
   const reader: CacheReader = { ctx, catalogue, cache, gates }
   const transformer = new EncryptionTransformer(ctx, catalogue, settings.encryption?.sealings, gates)
-  const store = new StoreClient(options.stores, ctx, options.findStores, transformer)
+  const store = new StoreClient(options.stores, ctx, {
+    find: options.findStores,
+    transformer,
+    timing: options.storeTiming
+  })
   const metrics = new Metrics()
   const storage: Storage = { ...reader, store, transformer, metrics, ages: isShared ? new RevisionAges() : undefined }
   const scheme: Scheme = {

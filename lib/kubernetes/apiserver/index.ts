@@ -21,7 +21,7 @@ export { ApiServer } from './server.js'
 export { type ApiServerStartupOptions, runApiServerStartup } from './startup.js'
 export { type EncryptedResources, parseEncryptionConfig } from './storage/encryption/configuration.js'
 export { discoverStores } from './storage/find-store-members.js'
-export { StoreClient } from './storage/store-client.js'
+export { StoreClient, type StoreClientTiming } from './storage/store-client.js'
 export type {
   KabukiApiRejection,
   KabukiApiRequest,

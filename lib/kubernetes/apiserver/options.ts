@@ -13,7 +13,7 @@ import type { AuthorizerSettings } from './authorization/authorizers.js'
 import type { HistoryProtocol } from './context/request-history-entry.js'
 import type { KubeletAccess, KubeletClientCredentials } from './remote/https-client.js'
 import type { EncryptionSettings } from './storage/encryption/configuration.js'
-import type { FindStores } from './storage/store-client.js'
+import type { FindStores, StoreClientTiming } from './storage/store-client.js'
 
 export interface ServerOptions {
   readonly kinds: readonly Kind[]
@@ -22,6 +22,7 @@ export interface ServerOptions {
   readonly stores: readonly StoreRef[]
   /** Returns the current members of the store, or none if they are unknown. */
   readonly findStores?: FindStores | undefined
+  readonly storeTiming?: Partial<StoreClientTiming>
   /** Set if servers in other processes, with other clocks, may use the same store. */
   readonly isShared?: boolean | undefined
   /** The advertised addresses of this process's API servers, if it has several. */

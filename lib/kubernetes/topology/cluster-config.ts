@@ -69,7 +69,7 @@ export interface ClusterConfig {
   readonly storeQuotaBytes: number
   /** Whether a store member asks if it could win before it starts an election, as with etcd's `--pre-vote`. */
   readonly preVote: boolean
-  /** etcd's `--heartbeat-interval`. store-timing.ts has its default. */
+  /** etcd's `--heartbeat-interval`. store-timing.ts resolves its default. */
   readonly heartbeatIntervalMs?: number | undefined
   /** etcd's `--election-timeout`. */
   readonly electionTimeoutMs?: number | undefined

@@ -18,11 +18,6 @@ export interface ClusterEnvironment extends AddressConfig {
    * the `runc` runtime.
    */
   readonly runc?: { readonly version: string; readonly architecture: string; readonly kernelVersion: string }
-  /**
-   * Whether all machines share one clock, as they do in one process. The store's leader can then serve reads from its
-   * lease.
-   */
-  readonly hasOneClock?: boolean
   /** Distinguishes this process from any other that could run at the same time, even from a copy of its data. */
   readonly startId?: string | undefined
   readonly apiHost?: string // Default: 127.0.0.1.

@@ -214,7 +214,6 @@ const storeArgs = (config: ClusterConfig, environment: ClusterEnvironment) => ({
   knownMembers: environment.knownMembers ?? [],
   supervisor: clusterSupervisor,
   beside: config.etcdPort > 0 ? [{ actor: 'etcd', args: etcdArgs(config, environment) }] : [],
-  leaseReads: environment.hasOneClock === true,
   ...(config.storeQuotaBytes > 0 && { quotaBytes: config.storeQuotaBytes }),
   ...(!config.preVote && { raft: { preVote: false } }),
   ...storeTimingOf(config),
@@ -223,10 +222,9 @@ const storeArgs = (config: ClusterConfig, environment: ClusterEnvironment) => ({
 
 /** All etcd API actors get the same arguments. Each derives its store member and port from its machine's name. */
 function etcdArgs(config: ClusterConfig, { clusterId, tls }: ClusterEnvironment) {
-  const timing = storeTimingOf(config)
   return {
     cluster: clusterId,
-    ...(timing !== undefined && { electionTimeoutMs: timing.electionTimeoutMs }),
+    electionTimeoutMs: storeTimingOf(config).electionTimeoutMs,
     listen: { address: '127.0.0.1', firstPort: config.etcdPort, ...(config.etcdInsecure ? {} : { tls }) }
   }
 }
@@ -305,6 +303,7 @@ function apiserverArgs(config: ClusterConfig, environment: ClusterEnvironment, i
   return {
     stores: (config.etcd === undefined ? storesOf(config) : [etcdStorage(index, environment)]).map(refTo),
     ...(config.etcd === undefined ? { supervisor: clusterSupervisor } : {}),
+    storeTiming: { electionTimeoutMs: storeTimingOf(config).electionTimeoutMs, ...timingOf(config).storeClient },
     listen: { address: addressOf(index), port: environment.apiPort, tls: environment.tls },
     advertised: advertisedOf(index),
     ...(config.apiservers > 1 && { replicas: upTo(config.apiservers).map(advertisedOf) }),

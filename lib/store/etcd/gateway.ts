@@ -34,13 +34,9 @@ import {
   type ProtobufDescriptor,
   WireFormatError
 } from '../../runtime/protobuf/index.js'
-import {
-  etcdElectionTimeoutMsDefault,
-  requestTimeoutMsOf,
-  type StoreMemberProtocol,
-  type StoreStatus
-} from '../member/index.js'
+import type { StoreMemberProtocol, StoreStatus } from '../member/index.js'
 import type { StoreWatch, StoreWatchBatch } from '../storage/index.js'
+import { electionTimeoutMsDefault, requestTimeoutMsOf } from '../storage/index.js'
 import { callerOf } from './caller-identity.js'
 import { clusterIdOf, memberIdOf } from './cluster-and-member-ids.js'
 import { etcdErrors, isRetryable, isRetryableRead } from './errors.js'
@@ -127,7 +123,7 @@ export class Gateway {
   #revision = 0
 
   constructor(ctx: EtcdContext, options: GatewayOptions) {
-    const { store, cluster, descriptor, electionTimeoutMs = etcdElectionTimeoutMsDefault } = options
+    const { store, cluster, descriptor, electionTimeoutMs = electionTimeoutMsDefault } = options
     this.#requestTimeoutMs = requestTimeoutMsOf(electionTimeoutMs)
     this.leaderlessTimeoutMs = leaderlessElectionsMax * electionTimeoutMs
     this.ctx = ctx

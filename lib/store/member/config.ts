@@ -1,6 +1,7 @@
 // The configuration of a store member, and the timing that derives from it.
 
 import { initialMembership, type RaftConfig } from '../raft/index.js'
+import { electionTimeoutMsDefault, heartbeatIntervalMsDefault } from '../storage/index.js'
 import type { WalIdentity, WalWriterOptions } from '../wal/index.js'
 import type { MemberContext, PeriodicTimer } from './context.js'
 
@@ -17,19 +18,12 @@ export interface MemberConfig {
   readonly supervisor?: string
   /** The actors that are started and stopped with each member, on its machine. */
   readonly beside?: readonly SidecarActor[]
-  readonly tickMs?: number
-  /**
-   * These two replace the default timing with etcd's, in which a tick is one heartbeat interval and elections have no
-   * shortcuts. Set both or neither.
-   */
+  /** A tick of Raft is one heartbeat interval. */
   readonly heartbeatIntervalMs?: number
   readonly electionTimeoutMs?: number
-  readonly raft?: Partial<Omit<RaftConfig, 'random' | 'membership'>>
-  /**
-   * Serves linearizable reads without a round of heartbeats while the leader's lease lasts. All members must use the
-   * same setting and share one clock (see lib/store/raft/config.ts). It has no effect with etcd's timing.
-   */
-  readonly leaseReads?: boolean
+  readonly raft?: Partial<
+    Omit<RaftConfig, 'random' | 'membership' | 'heartbeatTicks' | 'electionTicks' | 'electionJitterTicks'>
+  >
   readonly segmentBytesMax?: number
   /** The size of the disk reserve, which is the space that is set aside for the log to grow. */
   readonly roomBytes?: number
@@ -72,85 +66,32 @@ export const compactEveryMsDefault = 5 * 60_000
 /** The default of etcd's --experimental-watch-progress-notify-interval. */
 const progressEveryMsDefault = 10 * 60_000
 const corruptionCheckEveryMsDefault = 10 * 60_000
-/** With ticks of 10 ms and heartbeats as frequent as etcd's, an idle store would use a quarter of a core. */
-const tickMsDefault = 50
-export const etcdElectionTimeoutMsDefault = 1_000
-const requestTimeoutMsBase = 5_000
+const snapshotTimeoutMsMin = 10_000
+const tailBytesMax = 8 << 20
 
-/**
- * These replace the Raft library's defaults, which assume ticks of 10 ms. The election timeout spans two heartbeats.
- * Rarer heartbeats would cost less, but would cause elections on a busy machine.
- */
-const raftDefaults = {
-  heartbeatTicks: 4,
-  electionTicks: 9,
-  electionJitterTicks: 4,
-  retryTicks: 2,
-  hintJitterTicksMax: 1,
-  snapshotTicksMax: 200,
-  tailBytesMax: 8 << 20
-}
-
-/**
- * The leader's lease lasts for this fraction of the election timeout, after one tick is subtracted from that timeout.
- * The margin allows the members' clock rates to differ by a quarter.
- */
-const leaderLeaseShare = 0.75
-
-export const tickMsOf = (config: MemberConfig): number => config.tickMs ?? config.heartbeatIntervalMs ?? tickMsDefault
-
-export const hasEtcdTiming = (config: MemberConfig): boolean => config.electionTimeoutMs !== undefined
-
-/** etcd has no lease reads. They would change its elections, because a restarted member could not vote at once. */
-export const hasLeaseReads = (config: MemberConfig): boolean => config.leaseReads === true && !hasEtcdTiming(config)
-
-function raftLimitsOf({ heartbeatIntervalMs, electionTimeoutMs }: MemberConfig): typeof raftDefaults {
-  if (heartbeatIntervalMs === undefined || electionTimeoutMs === undefined) return raftDefaults
-  const electionTicks = Math.floor(electionTimeoutMs / heartbeatIntervalMs)
-  const snapshotTimeoutMs = Math.max(raftDefaults.snapshotTicksMax * tickMsDefault, electionTimeoutMs)
-  return {
-    ...raftDefaults,
-    heartbeatTicks: 1,
-    electionTicks,
-    electionJitterTicks: electionTicks,
-    snapshotTicksMax: Math.ceil(snapshotTimeoutMs / heartbeatIntervalMs)
-  }
-}
-
-export const heartbeatTicksOf = (config: MemberConfig): number =>
-  config.raft?.heartbeatTicks ?? raftLimitsOf(config).heartbeatTicks
+export const tickMsOf = (config: MemberConfig): number => config.heartbeatIntervalMs ?? heartbeatIntervalMsDefault
 
 export const electionTicksOf = (config: MemberConfig): number =>
-  config.raft?.electionTicks ?? raftLimitsOf(config).electionTicks
+  Math.floor((config.electionTimeoutMs ?? electionTimeoutMsDefault) / tickMsOf(config))
 
 export const hasPreVote = (config: MemberConfig): boolean => config.raft?.preVote !== false
 
-/** Returns an upper bound of the election timeout, including its jitter. */
-export function electionTimeoutMsOf(config: MemberConfig): number {
-  const { electionTicks, electionJitterTicks } = { ...raftLimitsOf(config), ...config.raft }
-  return (electionTicks + electionJitterTicks) * tickMsOf(config)
-}
-
-/** etcd derives several limits from --election-timeout. With the store's own timing, they keep etcd's defaults. */
-export const etcdElectionTimeoutMsOf = (config: MemberConfig): number =>
-  hasEtcdTiming(config) ? electionTicksOf(config) * tickMsOf(config) : etcdElectionTimeoutMsDefault
-
-/** How long etcd lets a request wait, which allows for an election (ReqTimeout in server/config/config.go). */
-export const requestTimeoutMsOf = (etcdElectionTimeoutMs: number): number =>
-  requestTimeoutMsBase + 2 * etcdElectionTimeoutMs
+/** Returns the election timeout in whole ticks. A member waits for up to twice as long. */
+export const electionTimeoutMsOf = (config: MemberConfig): number => electionTicksOf(config) * tickMsOf(config)
 
 export function raftConfigOf(ctx: MemberContext, config: MemberConfig): RaftConfig {
-  const raft = {
-    ...raftLimitsOf(config),
-    waitsForTimeouts: hasEtcdTiming(config),
+  const electionTicks = electionTicksOf(config)
+  return {
+    heartbeatTicks: 1,
+    electionTicks,
+    electionJitterTicks: electionTicks,
+    snapshotTicksMax: Math.max(Math.ceil(snapshotTimeoutMsMin / tickMsOf(config)), electionTicks),
+    tailBytesMax,
     ...config.raft,
     id: ctx.self,
     membership: initialMembership(config.members),
     random: ctx.random
   }
-  if (!hasLeaseReads(config)) return raft
-  const leaseMs = leaderLeaseShare * (raft.electionTicks - 1) * tickMsOf(config)
-  return { ...raft, leaseReads: { nowMs: () => ctx.nowMs, leaseMs, clocksAgree: () => ctx.clocksAgree } }
 }
 
 export const walOptionsOf = ({ segmentBytesMax }: MemberConfig, identity: WalIdentity): WalWriterOptions =>

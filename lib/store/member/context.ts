@@ -14,10 +14,7 @@ import type { StoreMemberProtocol } from './protocol.js'
 
 export type MemberTimer =
   | 'wake' // A Raft tick or a lease is due.
-  | 'heartbeatMissed' // The clock is advancing, and the leader or all followers were silent in the last step.
-  | 'heartbeatOverdue' // The clock is advancing, and no leader is known, or its heartbeat is only just due.
   | 'continueBatch' // The last batch left work for another turn.
-  | 'earlyCampaign' // The leader was reported dead, and this member may campaign early.
   | 'commitNotifications' // Delayed commit notifications are due.
   | 'resumeWatches' // Throttled watches may receive events again.
   | PeriodicTimer
@@ -29,7 +26,7 @@ export type MemberRef = Ref<StoreMemberProtocol>
 export type MemberContext = Context<StoreMemberProtocol, MemberTimer>
 
 /** The context of a function that needs the member's address or the time, but records no effects. */
-export type ReadonlyContext = Pick<MemberContext, 'self' | 'nowMs' | 'skippedMs' | 'realMs'>
+export type ReadonlyContext = Pick<MemberContext, 'self' | 'nowMs' | 'realMs'>
 
 /** The context of a request whose response has the type `V`. */
 export interface RequestContext<V> extends Omit<HandlerContext<StoreMemberProtocol, MemberTimer, V>, 'stream'> {}

@@ -3,7 +3,7 @@
 
 export { guardHandlers } from './auth/add-access-checks-to-handlers.js'
 export { logIn } from './auth/login.js'
-export { etcdElectionTimeoutMsDefault, type MemberConfig, requestTimeoutMsOf, schedulePeriodic } from './config.js'
+export { type MemberConfig, schedulePeriodic } from './config.js'
 export { PeerMonitor } from './consensus/peer-monitor.js'
 export type { MemberContext, MemberTimer } from './context.js'
 export { toTxnCommand } from './kv/convert-requests-and-results.js'

@@ -7,10 +7,10 @@ import { Applier } from './applier.js'
 import { AccessControl } from './auth/access-control.js'
 import { AuthService } from './auth/auth-service.js'
 import { Tokens } from './auth/tokens.js'
-import { electionTicksOf, hasEtcdTiming, heartbeatTicksOf, type MemberConfig, tickMsOf } from './config.js'
+import { type MemberConfig, tickMsOf } from './config.js'
 import { CommitNotifications } from './consensus/commit-notifications.js'
-import { Elections } from './consensus/early-elections.js'
-import { FollowerLag } from './consensus/follower-lag.js'
+import { Elections } from './consensus/elections.js'
+import { FirstElection } from './consensus/first-election.js'
 import { LinearizableReads } from './consensus/linearizable-reads.js'
 import type { PeerMonitor } from './consensus/peer-monitor.js'
 import { Proposals } from './consensus/proposals.js'
@@ -46,19 +46,15 @@ export function createMember(
   config: MemberConfig,
   recovered: RecoveredState,
   peers: PeerMonitor,
-  ctx: Pick<MemberContext, 'nowMs' | 'skippedMs' | 'random'>
+  ctx: Pick<MemberContext, 'nowMs' | 'random'>
 ) {
   const { raft, stateMachine, log, reserve, proposerId } = recovered
   // etcd's members are separate processes, whose ticks are out of step. Ours start together, and would split more
   // votes.
-  const tickPhaseMs = hasEtcdTiming(config) ? ctx.random() * tickMsOf(config) : 0
+  const tickPhaseMs = ctx.random() * tickMsOf(config)
 
   // These components feed Raft with time, messages, writes and reads.
-  const ticker = new Ticker(
-    raft,
-    { tickMs: tickMsOf(config), heartbeatTicks: heartbeatTicksOf(config), electionTicks: electionTicksOf(config) },
-    { nowMs: ctx.nowMs - tickPhaseMs, skippedMs: ctx.skippedMs }
-  )
+  const ticker = new Ticker(raft, tickMsOf(config), ctx.nowMs - tickPhaseMs)
   const notifications = new CommitNotifications()
   const inbox = new RaftInbox({ raft, reserve })
   const outbox = new RaftOutbox(notifications)
@@ -71,8 +67,7 @@ export function createMember(
   const access = new AccessControl({ stateMachine, tokens })
   const fullDisks = new FullDisks({ raft, reserve })
   const quota = new Quota({ config, raft, stateMachine, proposals })
-  const followerLag = new FollowerLag({ config, raft, peers })
-  const writes = new Writes({ raft, stateMachine, access, fullDisks, quota, proposals, followerLag })
+  const writes = new Writes({ raft, stateMachine, access, fullDisks, quota, proposals })
   const alarms = new AlarmService({ raft, stateMachine, access, reads, writes, reserve, fullDisks, quota })
 
   // These components follow the entries that are applied.
@@ -102,7 +97,6 @@ export function createMember(
     configChanges,
     access,
     fullDisks,
-    followerLag,
     writes,
     alarms,
     watches,
@@ -111,6 +105,7 @@ export function createMember(
     snapshotReceiver,
     raftLoop: new RaftLoop({ raft, proposals, configChanges, reads, outbox, log, applier }),
     elections: new Elections({ config, raft, ticker }),
+    firstElection: new FirstElection({ config, raft, ticker }),
     keyValues: new KeyValueService({ config, raft, stateMachine, access, reads, writes, reserve }),
     leases: new LeaseService({ raft, stateMachine, access, reads, writes, lessor }),
     auth: new AuthService({ stateMachine, access, reads, writes }),
@@ -121,6 +116,6 @@ export function createMember(
     diskMonitor: new DiskMonitor({ raft, ticker, reserve, inbox }),
     compactor: new Compactor({ config, raft, stateMachine, quota, proposals }),
     corruptionChecker: new CorruptionChecker({ raft, stateMachine, proposals }),
-    status: new StatusReporter({ config, raft, stateMachine, alarms })
+    status: new StatusReporter({ raft, stateMachine, alarms })
   }
 }

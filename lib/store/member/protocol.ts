@@ -25,12 +25,10 @@ export interface StoreMemberProtocol extends StoreProtocol {
   /** Ends the member's election timeout at once. The playground sends this. A leader or a learner ignores it. */
   timeOut(): void
   /**
-   * Returns the member's term, or null if it has lost its data. A starting member uses this to see whether its peers
-   * are up.
+   * Returns the member's term and the end of its log, or a null term if it has lost its data. A starting member uses
+   * this to see whether its peers are up.
    */
-  currentTerm(): { readonly term: number | null }
-  /** Returns whether the incarnation that runs at this address is the leader of the given term. */
-  leads(query: { readonly term: number }): { readonly leads: boolean }
+  currentTerm(): { readonly term: number | null; readonly lastIndex?: number }
   /** Only the leader accepts this request. It responds once the other member leads. */
   transferLeadership(request: { readonly to: string } & WithStoreCaller): object
   /** The supervisor sends this to stop the member gracefully. A leader hands over its leadership before it exits. */

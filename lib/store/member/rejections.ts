@@ -1,8 +1,9 @@
 // Rejections that several components use. All are definite: the request has had no effect.
 
 import { type Rejection, reject } from '../../runtime/actor/index.js'
+import { recoveringDetail } from '../storage/index.js'
 
-export const recovering = (): Rejection => reject('no leader', 'this member is recovering')
+export const recovering = (): Rejection => reject('no leader', recoveringDetail)
 
 export const notLeaderDetail = 'it leads no more'
 

@@ -1,8 +1,6 @@
 // Defines the configuration and limits of a Raft member.
 //
-// The application chooses the length of a tick, and the defaults assume 10 ms. Heartbeats then go out every 50 ms, a
-// follower starts an election 400 to 600 ms after it last heard from its leader, and a failed election is retried after
-// 100 to 300 ms.
+// The application chooses the length of a tick. The store's tick is one heartbeat interval, as in etcd.
 //
 // The application may sleep through `idleTicks` ticks and call `tick` for each when it wakes up. Otherwise it must
 // call `tick` once per timer event and never make up for missed ticks. If it did, a stalled thread would depose a
@@ -20,9 +18,6 @@ export interface RaftLimits {
   readonly electionTicks: number
   /** A follower's timeout is `electionTicks` plus a random number of ticks below this value. */
   readonly electionJitterTicks: number
-  readonly retryTicks: number // A candidate waits one to three times this long before it tries again.
-  /** When `peerDown` reports the leader, a follower campaigns after a random delay of at most this many ticks. */
-  readonly hintJitterTicksMax: number
   readonly snapshotTicksMax: number // A snapshot that is not acknowledged within this time is considered lost.
   /** The size limit of an append message. A larger entry is sent in a message of its own. */
   readonly appendBytesMax: number
@@ -39,30 +34,6 @@ export interface RaftLimits {
   readonly logBytesMin: number
 }
 
-/**
- * Enables lease-based reads (Raft thesis §6.4.1). Once a majority has acknowledged a heartbeat, the leader serves reads
- * without confirmation until `leaseMs` after it sent that heartbeat. This works because those members vote for no other
- * candidate for an election timeout.
- *
- * Lease reads are off by default because, unlike the rest of Raft, their safety depends on clocks:
- * - `leaseMs` must be shorter than `electionTicks` - 1 ticks on every member's clock, by a margin that exceeds the
- *   clock drift.
- * - `nowMs` must keep advancing while this member is paused.
- * - All members must agree on this option.
- *
- * The cost is slower failover. A broken link to the leader no longer allows an early election, and a restarted member
- * does not vote for an election timeout.
- */
-export interface LeaseReads {
-  readonly nowMs: () => number // This clock must be monotonic.
-  readonly leaseMs: number
-  /**
-   * Returns false while some clock is known to be wrong. No lease is then acquired or used, and every read is confirmed
-   * by a majority.
-   */
-  readonly clocksAgree?: () => boolean
-}
-
 export interface RaftConfig extends Partial<RaftLimits> {
   readonly id: string
   /**
@@ -71,25 +42,17 @@ export interface RaftConfig extends Partial<RaftLimits> {
    */
   readonly membership: Membership
   readonly random: () => number // Returns a uniformly distributed number in [0, 1).
-  readonly leaseReads?: LeaseReads | undefined
   /**
    * Whether an election begins with a pre-vote, which is the default. Without one, a member that is cut off raises its
    * term with every attempt, and deposes the leader when it returns (Raft thesis §9.6).
    */
   readonly preVote?: boolean
-  /**
-   * Whether elections have no shortcuts, as in etcd-io/raft. A follower then ignores a lost link to its leader, and a
-   * candidate waits for a whole election timeout instead of `retryTicks`.
-   */
-  readonly waitsForTimeouts?: boolean
 }
 
 export const defaultLimits: RaftLimits = {
   heartbeatTicks: 5,
   electionTicks: 40,
   electionJitterTicks: 20,
-  retryTicks: 10,
-  hintJitterTicksMax: 5,
   snapshotTicksMax: 1000,
   appendBytesMax: 1 << 20,
   inflightMessagesMax: 256,
@@ -115,6 +78,6 @@ export function resolveSettings(config: RaftConfig): RaftSettings {
     settings.heartbeatTicks > 0 && settings.electionTicks > settings.heartbeatTicks,
     'an election timeout spans heartbeats'
   )
-  assert(settings.electionJitterTicks > 0 && settings.retryTicks > 0, 'timeouts are random')
+  assert(settings.electionJitterTicks > 0, 'timeouts are random')
   return settings
 }

@@ -19,8 +19,7 @@ const campaignIdRange = 2 ** 48
 export function tickElection(core: RaftCore): void {
   core.electionElapsed++
   core.readsLost.push(...core.forwardedReads.expire(core.ticks))
-  const isEarlyElectionDue = core.earlyElectionTicks >= 0 && core.earlyElectionTicks-- === 0
-  if (!isEarlyElectionDue && core.electionElapsed < core.timeoutTicks) return
+  if (core.electionElapsed < core.timeoutTicks) return
   if (canCampaign(core)) campaign(core)
   // A non-voter cannot campaign, so it only forgets the unresponsive leader.
   else if (core.role === 'follower' && core.leader !== null && !core.isVoter) core.becomeFollower(core.term, null)
@@ -29,40 +28,8 @@ export function tickElection(core: RaftCore): void {
 /**
  * Computes `idleTicks` for a non-leader. A member that has timed out but cannot campaign yet tries again on every tick.
  */
-export function idleElectionTicks({
-  timeoutTicks,
-  electionElapsed,
-  earlyElectionTicks,
-  forwardedReads,
-  ticks
-}: RaftCore): number {
-  const ticksToEarlyElection = earlyElectionTicks >= 0 ? earlyElectionTicks : Number.POSITIVE_INFINITY
-  return Math.max(
-    0,
-    Math.min(timeoutTicks - electionElapsed - 1, ticksToEarlyElection, forwardedReads.deadline - ticks - 1)
-  )
-}
-
-/**
- * Called when the link to the leader is lost. Other members may still reach the leader, so this only ends our lease and
- * schedules an early pre-vote. With lease reads it does nothing, because the leader may still rely on our lease.
- */
-export function scheduleEarlyElection(core: RaftCore): void {
-  const { leaseReads, waitsForTimeouts } = core.settings
-  if (core.role !== 'follower' || leaseReads !== undefined || waitsForTimeouts === true) return
-  core.becomeFollower(core.term, null)
-  core.earlyElectionTicks = Math.floor(core.settings.random() * (core.settings.hintJitterTicksMax + 1))
-}
-
-/**
- * Ends the lease of the leader of `term`, which is known to have stopped leading. Returns false if this member is in
- * another term or is the leader.
- */
-export function releaseLease(core: RaftCore, term: number): boolean {
-  if (core.term !== term || core.role === 'leader') return false
-  core.leaderContactTick = core.ticks - core.settings.electionTicks
-  if (core.leader !== null) core.becomeFollower(term, null)
-  return true
+export function idleElectionTicks({ timeoutTicks, electionElapsed, forwardedReads, ticks }: RaftCore): number {
+  return Math.max(0, Math.min(timeoutTicks - electionElapsed - 1, forwardedReads.deadline - ticks - 1))
 }
 
 /**
@@ -71,7 +38,6 @@ export function releaseLease(core: RaftCore, term: number): boolean {
  */
 export function canCampaign(core: RaftCore): boolean {
   if (core.role === 'leader' || !core.isVoter || core.pendingSnapshot !== null) return false
-  if (core.settings.leaseReads !== undefined && core.isInLease) return false
   return !hasUnappliedChange(core)
 }
 
@@ -107,7 +73,6 @@ export function handleOwnVoteSaved(core: RaftCore): void {
 }
 
 export function handleVoteRequest(core: RaftCore, request: VoteRequest): void {
-  if (core.settings.leaseReads !== undefined && core.isInLease && request.force !== true) return
   const isPreVote = request.type === 'preVote'
   const canVote =
     core.vote === request.from ||

@@ -12,7 +12,6 @@ export function recordLeaderContact(core: RaftCore, leader: string): void {
   assert(core.role !== 'leader', 'a term has one leader', { term: core.term, leader })
   if (core.role !== 'follower' || core.leader !== leader) core.becomeFollower(core.term, leader)
   core.electionElapsed = 0
-  core.leaderContactTick = core.ticks
 }
 
 export function handleAppend(core: RaftCore, append: Append): void {

@@ -1,6 +1,6 @@
 // This module implements the Raft replicated log as a pure state machine. It depends only on lib/runtime/std.
 
-export { defaultLimits, type LeaseReads, type RaftConfig, type RaftLimits } from './config.js'
+export { defaultLimits, type RaftConfig, type RaftLimits } from './config.js'
 export {
   type ChangeKind,
   type ConfigChange,

@@ -31,10 +31,6 @@ export function tickLeader(core: RaftCore): void {
   }
   if (++core.heartbeatElapsed < heartbeatTicks) return
   core.heartbeatElapsed = 0
-  if (core.settings.leaseReads !== undefined && (core.hasCommittedInTerm || !core.reads.hasWaiting)) {
-    startRound(core) // A lease is measured from the first heartbeat of its round, so renewing it takes a new round.
-    confirmReads(core)
-  }
   // Repeating the last round retries reads whose heartbeat was lost.
   broadcastHeartbeat(core, core.reads.round)
 }
@@ -180,11 +176,8 @@ export function hasMessagesToFlush(core: RaftCore): boolean {
 
 export function flush(core: RaftCore): void {
   if (core.role !== 'leader') return
-  const hasReads = core.reads.hasWaiting && core.hasCommittedInTerm
-  const usesLease = hasReads && hasLease(core)
-  if (usesLease) respondToReads(core, core.log.commit, core.reads.take())
-  const needsRound = hasReads && !usesLease
-  if (needsRound) startRound(core)
+  const needsRound = core.reads.hasWaiting && core.hasCommittedInTerm
+  if (needsRound) core.reads.start(core.log.commit)
   for (const id of core.peers) {
     const progress = core.progress.get(id) as Progress
     while (canSend(core, progress)) sendAppend(core, progress)
@@ -281,30 +274,10 @@ function sendHeartbeat(core: RaftCore, progress: Progress, round: number): void 
   core.send({ type: 'heartbeat', from: core.id, to: progress.id, term: core.term, commit, round })
 }
 
-function startRound(core: RaftCore): void {
-  const { leaseReads } = core.settings
-  const sentMs = leaseReads?.clocksAgree?.() === false ? Number.NEGATIVE_INFINITY : (leaseReads?.nowMs() ?? 0)
-  core.reads.start(core.log.commit, sentMs)
-}
-
-/** Whether the leader may serve reads without a heartbeat round. See `LeaseReads` and Raft thesis §6.4.1. */
-function hasLease(core: RaftCore): boolean {
-  const { leaseReads } = core.settings
-  return (
-    leaseReads !== undefined &&
-    !core.isLeaseRevoked &&
-    leaseReads.clocksAgree?.() !== false &&
-    leaseReads.nowMs() < core.leaseUntilMs
-  )
-}
-
 export function confirmReads(core: RaftCore): void {
   core.ownProgress.round = core.reads.round
   const confirmed = reachedByQuorum(core, roundOf)
-  for (const { index, sentMs, requests } of core.reads.confirm(confirmed)) {
-    respondToReads(core, index, requests)
-    core.leaseUntilMs = sentMs + (core.settings.leaseReads?.leaseMs ?? 0)
-  }
+  for (const { index, requests } of core.reads.confirm(confirmed)) respondToReads(core, index, requests)
 }
 
 function respondToReads(core: RaftCore, index: number, requests: readonly ReadRequest[]): void {
@@ -320,6 +293,5 @@ function respondToReads(core: RaftCore, index: number, requests: readonly ReadRe
 export function maybeSendTimeoutNow(core: RaftCore): void {
   const { transfer } = core
   if (transfer === null || matchOf(core, transfer.to) < core.log.lastIndex) return
-  core.isLeaseRevoked = true
   core.send({ type: 'timeoutNow', from: core.id, to: transfer.to, term: core.term })
 }

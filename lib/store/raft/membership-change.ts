@@ -157,7 +157,6 @@ function updateLeaderAfterChange(core: RaftCore, change: ConfigChange): void {
   }
   // Delay any leadership transfer until a heartbeat has told the incoming voters that they may campaign.
   if (change.kind === 'joint') core.nextTransferTick = core.ticks + core.settings.heartbeatTicks + 1
-  core.leaseUntilMs = 0
   if (core.transfer !== null && !core.membership.voters.includes(core.transfer.to)) core.transfer = null
   // With fewer voters, pending entries and reads may already have a majority.
   maybeCommit(core)

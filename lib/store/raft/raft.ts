@@ -28,22 +28,14 @@
 // Whatever the network does, the properties in Figure 3 of the Raft paper hold: Election Safety, Leader Append-Only,
 // Log Matching, Leader Completeness and State Machine Safety. `committed` delivers each committed entry once per
 // incarnation, in order and without gaps. A read in `readStates` sees every write that was acknowledged before
-// `readIndex` was called. With `leaseReads`, that also depends on the clocks.
+// `readIndex` was called.
 //
 // A new leader may drop an uncommitted proposal, so check the term and index of committed entries. Raft does not
 // suppress duplicate proposals, and does not recover from a disk that loses synced data.
 
 import { assert } from '../../runtime/std/index.js'
 import type { RaftConfig } from './config.js'
-import {
-  campaign,
-  canCampaign,
-  handleOwnVoteSaved,
-  idleElectionTicks,
-  releaseLease,
-  scheduleEarlyElection,
-  tickElection
-} from './election.js'
+import { campaign, canCampaign, handleOwnVoteSaved, idleElectionTicks, tickElection } from './election.js'
 import { forwardReads, hasReadsToForward } from './follower.js'
 import { addRead, flush, handleOwnLogSaved, hasMessagesToFlush, idleLeaderTicks, tickLeader } from './leader.js'
 import { compactFullyReplicated, compactToSnapshot } from './log-compaction.js'
@@ -140,13 +132,6 @@ export class Raft {
     return this.#core.role === 'leader' ? idleLeaderTicks(this.#core) : idleElectionTicks(this.#core)
   }
 
-  /** The ticks until the next heartbeat is due. It is 0 if this member has missed one, or knows no leader. */
-  get ticksToHeartbeat(): number {
-    const { role, leader, settings, heartbeatElapsed, electionElapsed } = this.#core
-    if (leader === null) return 0
-    return Math.max(0, settings.heartbeatTicks - (role === 'leader' ? heartbeatElapsed : electionElapsed))
-  }
-
   /**
    * Proposes an entry and takes ownership of `data`. An accepted proposal can still be lost. It is committed only when
    * it appears in `committed` with the returned index and term.
@@ -209,34 +194,20 @@ export class Raft {
   }
 
   /**
-   * Reports that the transport has lost its link to `id`. This is only a hint, and safety does not depend on its
-   * accuracy.
+   * Reports that the transport has lost its link to `id`, so that a leader stops sending it entries. This is only a
+   * hint, and safety does not depend on its accuracy. A follower ignores it, and waits for its election timeout.
    */
   peerDown(id: string): void {
     const core = this.#core
-    if (core.role === 'leader') {
-      const progress = core.progress.get(id)
-      if (progress === undefined || id === core.id) return
-      progress.becomeProbe()
-      // A new leader does not know the follower's `match` yet, and would otherwise send an unnecessary snapshot.
-      progress.next = Math.max(progress.next, core.fullyReplicatedIndex + 1)
-      progress.probeSent = true // Pause appends until the follower responds to a heartbeat.
-    } else if (id === core.leader) scheduleEarlyElection(core)
+    const progress = core.progress.get(id)
+    if (progress === undefined || id === core.id) return
+    progress.becomeProbe()
+    // A new leader does not know the follower's `match` yet, and would otherwise send an unnecessary snapshot.
+    progress.next = Math.max(progress.next, core.fullyReplicatedIndex + 1)
+    progress.probeSent = true // Pause appends until the follower responds to a heartbeat.
   }
 
-  /**
-   * Ends this member's lease early. Call it only if the leader of `term` has definitely stopped leading. It is needed
-   * with lease reads, where a lost link does not end the lease. Returns false if this member is in another term or is
-   * the leader.
-   */
-  releaseLease(term: number): boolean {
-    return releaseLease(this.#core, term)
-  }
-
-  /**
-   * Whether this member currently ignores vote requests, because it heard from a leader recently or may have done so
-   * before it restarted.
-   */
+  /** Whether this member currently ignores vote requests, because it heard from a leader recently. */
   get isInLease(): boolean {
     return this.#core.isInLease
   }
@@ -251,10 +222,7 @@ export class Raft {
     progress.probeSent = true
   }
 
-  /**
-   * Starts an election immediately, if this member can campaign. The store member calls this at startup and after the
-   * leader is reported dead, instead of waiting for the election timeout.
-   */
+  /** Starts an election without waiting for the election timeout, if this member can campaign. */
   campaign(): void {
     if (canCampaign(this.#core)) campaign(this.#core)
   }

@@ -16,7 +16,6 @@ export interface ReadRequest {
 interface HeartbeatRound {
   readonly round: number
   readonly index: number
-  readonly sentMs: number
   readonly requests: readonly ReadRequest[]
 }
 
@@ -47,18 +46,10 @@ export class LeaderReads {
   }
 
   /** Starts a round for all waiting reads. `index` is the current commit index. */
-  start(index: number, sentMs: number): void {
+  start(index: number): void {
     this.#round++
-    this.#rounds.push({ round: this.#round, index, sentMs, requests: this.#waiting })
+    this.#rounds.push({ round: this.#round, index, requests: this.#waiting })
     this.#waiting = []
-  }
-
-  /** Removes and returns the waiting reads, so that they can be served without a round. */
-  take(): readonly ReadRequest[] {
-    const taken = this.#waiting
-    this.#waiting = []
-    this.#count -= taken.length
-    return taken
   }
 
   /** Removes and returns the rounds up to `round`, oldest first. A majority must have acknowledged that round. */

@@ -20,14 +20,11 @@ export interface ElectionDetails {
 }
 
 export function electionDetailsOf(core: RaftCore, entriesMax: number): ElectionDetails {
-  const { role, vote, log, timeoutTicks: ticks, electionElapsed, earlyElectionTicks } = core
+  const { role, vote, log, timeoutTicks: ticks, electionElapsed } = core
   const terms: number[] = []
   for (let index = Math.max(1, log.base.index, log.lastIndex - entriesMax + 1); index <= log.lastIndex; index++)
     terms.push(log.termAt(index) as number)
-  const remainingTicks = Math.max(
-    1,
-    Math.min(ticks - electionElapsed, earlyElectionTicks >= 0 ? earlyElectionTicks + 1 : ticks)
-  )
+  const remainingTicks = Math.max(1, ticks - electionElapsed)
   return {
     role,
     vote,

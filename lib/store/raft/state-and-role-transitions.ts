@@ -46,8 +46,6 @@ export interface LostQuorum {
   readonly active: readonly string[]
 }
 
-const noTicks = -1
-
 export class RaftCore {
   readonly id: string
   readonly settings: RaftSettings
@@ -69,8 +67,6 @@ export class RaftCore {
   electionElapsed = 0
   heartbeatElapsed = 0
   timeoutTicks = 0
-  // The ticks until the early election that follows a lost link to the leader, or `noTicks` if none is scheduled.
-  earlyElectionTicks = noTicks
   campaignId = 0 // The random ID of the latest round of vote requests.
   uncommittedBytes = 0
   /**
@@ -83,11 +79,6 @@ export class RaftCore {
   // If a joint change removes the leader, this is the earliest tick at which it may transfer leadership to a remaining
   // voter.
   nextTransferTick = 0
-  leaseUntilMs = 0
-  // Set once the leader has sent `timeoutNow`. That election bypasses the lease, so lease reads are unsafe for the rest
-  // of the term.
-  isLeaseRevoked = false
-  leaderContactTick = 0 // The tick at which this member last heard from any leader, or at which it started.
   snapshotMeta: SnapshotMeta | null
   fullyReplicatedIndex = 0 // Every member had the log on disk up to this index when a leader last checked.
   // Whether a follower needs entries that have been dropped from memory and that no snapshot covers yet.
@@ -124,9 +115,6 @@ export class RaftCore {
     this.term = this.savedTerm = isTornWrite ? this.log.lastTerm : hardState.term
     this.vote = this.savedVote = isTornWrite ? null : hardState.vote
     this.forwardedReads = new ForwardedReads(this.settings.random())
-    // A member that has never run, or has never had peers, cannot be bound by a lease from before it started.
-    const isAlone = this.peers.length === 0 && entries.every(({ kind }) => kind !== 'config')
-    if (recovered === null || isAlone) this.leaderContactTick = -this.settings.electionTicks
     this.#reset(this.term)
   }
 
@@ -154,13 +142,10 @@ export class RaftCore {
 
   /**
    * Whether this member has heard from a leader recently. If so, it ignores vote requests, so that a disconnected
-   * member cannot disrupt the leader (Raft §6, thesis §9.6). With lease reads, safety depends on this, so the lease
-   * survives a lost link, a higher term and even a restart.
+   * member cannot disrupt the leader (Raft §6, thesis §9.6).
    */
   get isInLease(): boolean {
-    const { electionTicks, leaseReads } = this.settings
-    if (leaseReads !== undefined) return this.role === 'leader' || this.ticks - this.leaderContactTick < electionTicks
-    return this.leader !== null && this.electionElapsed < electionTicks
+    return this.leader !== null && this.electionElapsed < this.settings.electionTicks
   }
 
   send(message: Message): void {
@@ -221,7 +206,7 @@ export class RaftCore {
     this.leader = null
     this.votes.clear()
     this.#failPendingReads()
-    this.#resetCampaignTimeout()
+    this.electionElapsed = 0 // As in etcd, a pre-candidate keeps the timeout that it drew as a follower.
   }
 
   becomeCandidate(): void {
@@ -231,9 +216,6 @@ export class RaftCore {
     this.role = 'candidate'
     this.leader = null
     this.vote = this.id
-    // Without a pre-vote, each retry restarts the other members' timers. Quick retries of a candidate that cannot win
-    // would keep them from ever campaigning, so it waits for a whole election timeout, as in etcd.
-    if (this.settings.preVote !== false) this.#resetCampaignTimeout()
   }
 
   becomeLeader(): void {
@@ -312,26 +294,13 @@ export class RaftCore {
     this.leader = null
     this.electionElapsed = 0
     this.heartbeatElapsed = 0
-    this.earlyElectionTicks = noTicks
     this.votes.clear()
     this.progress.clear()
     this.needsSnapshot = false
     this.transfer = null
     this.nextTransferTick = 0
-    this.leaseUntilMs = 0
-    this.isLeaseRevoked = false
     const { electionTicks, electionJitterTicks, random } = this.settings
     this.timeoutTicks = electionTicks + Math.floor(random() * electionJitterTicks)
-  }
-
-  /** A round of voting takes milliseconds, so a split vote is retried well before a full election timeout. */
-  #resetCampaignTimeout(): void {
-    const { retryTicks, random, waitsForTimeouts } = this.settings
-    this.electionElapsed = 0
-    this.earlyElectionTicks = noTicks
-    // In etcd, a pre-candidate keeps the timeout that it drew as a follower, and a candidate has just drawn a new one.
-    if (waitsForTimeouts === true) return
-    this.timeoutTicks = retryTicks + Math.floor(random() * 2 * retryTicks)
   }
 
   #failPendingReads(): void {

@@ -15,6 +15,7 @@ export type {
 } from './store-auth.js'
 export {
   alarmNames,
+  recoveringDetail,
   type StorageProtocol,
   type StoreAlarm,
   type StoreAlarmRequest,
@@ -23,7 +24,6 @@ export {
   type StoreCompare,
   type StoreEvent,
   type StoreKeyValue,
-  type StoreLag,
   type StoreLease,
   type StoreLeaseGrant,
   type StoreOp,
@@ -41,3 +41,4 @@ export {
   type StoreWatch,
   type StoreWatchBatch
 } from './store-protocol.js'
+export { electionTimeoutMsDefault, heartbeatIntervalMsDefault, requestTimeoutMsOf } from './timing.js'

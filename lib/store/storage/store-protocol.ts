@@ -253,18 +253,10 @@ export interface StoreTxnResponse {
   readonly succeeded: boolean
   readonly revision: number // The store's revision afterwards. It is the modRevision of any keys written.
   readonly results: readonly StoreOpResult[]
-  /** The leader's address, if the request went to another member. Writing directly to the leader saves two messages. */
-  readonly leader?: string | undefined
-  /** This is present while a follower lags, so that it matters which member a client asks. */
-  readonly lag?: StoreLag | undefined
 }
 
-export interface StoreLag {
-  /** How long etcd would let a request wait at a member that cannot serve it. */
-  readonly requestTimeoutMs: number
-  /** Whether the cluster has chosen etcd's timing over the store's quick failover. */
-  readonly hasEtcdTiming: boolean
-}
+/** The detail with which a member rejects requests until it has read its disk. etcd does not listen in that time. */
+export const recoveringDetail = 'this member is recovering'
 
 export type StoreOpResult =
   | { readonly type: 'put'; readonly prev?: StoreKeyValue | undefined }

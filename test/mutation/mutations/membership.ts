@@ -148,16 +148,5 @@ export const membershipMutations: readonly Mutation[] = [
     caught: { seeds: 16, of: 20 },
     seedsMax: 20,
     caughtBy: ['a member that was removed hears of it, stops, and leads no more']
-  },
-  {
-    name: 'a leader’s read lease does not expire until it steps down',
-    modelledOn:
-      '[Raft thesis](https://github.com/ongardie/dissertation) §6.4.1: a read lease must expire, because it depends on the followers’ election timeout',
-    file: 'lib/store/raft/leader.ts',
-    replace: [['leaseReads.nowMs() < core.leaseUntilMs', 'core.leaseUntilMs > 0']],
-    workload: 'leaseReads',
-    caught: { seeds: 2, of: 20 },
-    seedsMax: 50,
-    caughtBy: ['an answer is at least as new as every answer given before it was asked']
   }
 ]

@@ -53,7 +53,8 @@ export function* reconcileEndpoints(
   addresses: readonly string[],
   port: number
 ): Flow<void> {
-  for (const { kind, path, object } of kubernetesEndpoints(addresses, port)) {
+  // Upstream writes the Endpoints before the EndpointSlice.
+  for (const { kind, path, object } of kubernetesEndpoints(addresses, port).toReversed()) {
     const stored = cachedEntry(reader, kind, name, 'default')?.object() as
       | (ApiObject & Record<string, unknown>)
       | undefined

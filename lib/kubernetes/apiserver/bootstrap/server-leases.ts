@@ -2,12 +2,12 @@
 // (upstream's lease reconciler, pkg/controlplane/reconcilers/lease.go).
 //
 // Each server periodically rewrites its own key. Upstream lets etcd expire the key. Our storage interface has no
-// leases, so a server deletes any key that it has seen unchanged for the whole lease duration. Clocks of different
+// leases, so a server deletes any key that is older than the lease duration by its own clock. Clocks of different
 // servers are never compared. Only time during which the store responded counts, so a store outage removes no server.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
-import type { StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
+import type { StoreKeyValue, StoreOp, StoreRangeResponse } from '../../../store/storage/index.js'
 import type { LoopbackClient } from '../context/loopback.js'
 import type { Storage } from '../storage/storage-dependencies.js'
 import { prefixEnd } from '../storage/watch-cache/watch-cache.js'
@@ -24,9 +24,11 @@ interface ServerEndpoint {
  * never expires as a live server.
  */
 const prefix = '/registry/apiserver-leases/'
-const leaseDurationMs = 15_000 // Upstream uses the same duration.
-const renewEveryMs = 3_000
-const renewTimeoutMs = 3_000
+/** The duration and the interval are upstream's. */
+const leaseDurationMs = 15_000
+const renewEveryMs = 10_000
+/** A renewal that takes longer than this counts as an outage of the store. */
+const renewTimeoutMs = 10_000
 
 const keyOf = ({ address, port }: ServerEndpoint): string => prefix + joinHostPort(address, port)
 
@@ -36,8 +38,8 @@ export class ServerLeases {
   readonly #endpoint: ServerEndpoint
   readonly #key: string
   readonly #replicas: readonly string[] | undefined
-  /** The revision of each key, and the time at which we first saw that revision. */
-  #seen = new Map<string, { readonly revision: number; readonly sinceMs: number }>()
+  /** Since when the store has responded to every renewal. */
+  #respondingSinceMs: number | undefined
   /** How late the last wait ended. If this clock jumped or was advanced, the other servers had no time to renew. */
   #excusedMs = 0
 
@@ -56,10 +58,11 @@ export class ServerLeases {
   /** Call this after a first `renew`. */
   *renewPeriodically(): Flow<void> {
     const { ctx } = this.#storage
-    for (;;) {
-      const dueMs = ctx.nowMs + renewEveryMs
-      yield* sleep('monotonic', renewEveryMs)
-      this.#excusedMs = ctx.nowMs - dueMs
+    for (let startMs = ctx.nowMs; ; ) {
+      const dueMs = Math.max(ctx.nowMs, startMs + renewEveryMs)
+      yield* sleep('monotonic', dueMs - ctx.nowMs)
+      startMs = ctx.nowMs
+      this.#excusedMs = startMs - dueMs
       yield* this.renew()
     }
   }
@@ -83,54 +86,55 @@ export class ServerLeases {
    * to match.
    */
   *#updateAndReconcile(change: StoreOp): Flow<boolean> {
-    const { ctx, store, ages } = this.#storage
-    const success: StoreOp[] = [change, { type: 'range', key: prefix, end: prefixEnd(prefix) }]
-    const { outcome } = yield* store.txn(
-      { compares: [], success, failure: [], mayUseReserve: true },
-      ctx.nowMs + renewTimeoutMs,
-      true
-    )
-    const read = outcome.ok ? outcome.value.results[1] : undefined
-    if (!outcome.ok || read?.type !== 'range') {
-      this.#seen.clear()
+    const { ctx, ages } = this.#storage
+    const sentMs = ctx.nowMs
+    const read = yield* this.#updateAndList(change)
+    if (read === undefined) {
+      this.#respondingSinceMs = undefined
       return false
     }
-    ages?.observe(outcome.value.revision, ctx.clusterMs)
-    const liveLeases = yield* this.#removeExpired(read.kvs)
+    ages?.observe(read.revision, ctx.clusterMs)
+    this.#respondingSinceMs ??= ctx.nowMs
+    const ageMsMax = sentMs - this.#respondingSinceMs
+    const expired = read.kvs.filter(lease => this.#isLeftOver(lease.key) || this.#isExpired(lease, sentMs, ageMsMax))
+    const liveLeases = read.kvs.filter(lease => !expired.includes(lease))
     const { addresses, port } = endpointsOf(liveLeases)
     if (addresses.length > 0) yield* reconcileEndpoints(this.#storage, this.#send, addresses, port)
     const machines = liveLeases.flatMap(parseLease).map(({ address }) => address)
     yield* updateDnsReadiness(this.#storage, this.#send, machines)
+    for (const lease of expired) yield* this.#delete(lease)
     return true
+  }
+
+  /**
+   * Like upstream, this takes a read, a write and a list. Each round thus meets all of three members, and a silent one
+   * delays only the first round.
+   */
+  *#updateAndList(change: StoreOp): Flow<StoreRangeResponse | undefined> {
+    const { ctx, store } = this.#storage
+    const deadlineMs = ctx.nowMs + renewTimeoutMs
+    if (!(yield* store.revision(deadlineMs, prefix)).ok) return undefined
+    const txn = { compares: [], success: [change], failure: [], mayUseReserve: true }
+    if (!(yield* store.txn(txn, deadlineMs, true)).outcome.ok) return undefined
+    const listed = yield* store.range({ key: prefix, end: prefixEnd(prefix) }, deadlineMs)
+    return listed.ok ? listed.value : undefined
   }
 
   #isLeftOver(key: string): boolean {
     return this.#replicas?.every(address => key !== keyOf({ address, port: this.#endpoint.port })) ?? false
   }
 
-  /** Deletes the expired leases and returns the others. */
-  *#removeExpired(leases: readonly StoreKeyValue[]): Flow<StoreKeyValue[]> {
+  #isExpired({ modRevision }: StoreKeyValue, atMs: number, ageMsMax: number): boolean {
+    const ageMs = Math.min(this.#storage.cache.ages.ageMs(modRevision, atMs), ageMsMax)
+    return ageMs - this.#excusedMs >= leaseDurationMs
+  }
+
+  /** Deletes another server's lease, unless it has been renewed in the meantime. */
+  *#delete({ key, modRevision }: StoreKeyValue): Flow<void> {
     const { ctx, store } = this.#storage
-    const { nowMs } = ctx
-    const before = this.#seen
-    this.#seen = new Map()
-    const liveLeases: StoreKeyValue[] = []
-    for (const lease of leases) {
-      const { key, modRevision: revision } = lease
-      const previous = before.get(key)
-      const sinceMs = previous?.revision === revision ? previous.sinceMs : nowMs
-      this.#seen.set(key, { revision, sinceMs })
-      if (nowMs - sinceMs - this.#excusedMs >= leaseDurationMs || this.#isLeftOver(key)) {
-        const compares = [{ key, target: 'mod', result: 'equal', operand: revision } as const]
-        yield* store.txn(
-          { compares, success: [{ type: 'delete', key }], failure: [] },
-          ctx.nowMs + renewTimeoutMs,
-          true
-        )
-        ctx.log('the lease of an apiserver ran out', { server: key.slice(prefix.length) })
-      } else liveLeases.push(lease)
-    }
-    return liveLeases
+    const compares = [{ key, target: 'mod', result: 'equal', operand: modRevision } as const]
+    yield* store.txn({ compares, success: [{ type: 'delete', key }], failure: [] }, ctx.nowMs + renewTimeoutMs, true)
+    ctx.log('the lease of an apiserver ran out', { server: key.slice(prefix.length) })
   }
 }
 

@@ -14,9 +14,9 @@ import type { OpenRequest } from './request-history-entry.js'
 export interface ServerProtocol extends ApiProtocol, HttpOwner, JoinProtocol {
   /**
    * Replies once the cache includes every write that was acknowledged before this request. Rejects if the store cannot
-   * confirm its revision.
+   * confirm its revision. `prefix` names the resource whose connection to the store is used.
    */
-  fresh(): CacheRevision
+  fresh(read?: { readonly prefix: string }): CacheRevision
   /** Replies once the cache has reached the revision. */
   reach(target: CacheRevision): CacheRevision
   /** The supervisor sends this when nodes are added or removed. It is rejected while the server is starting. */

@@ -55,7 +55,7 @@ function* serveUnary(deps: DispatchDependencies, exchange: Exchange, serve: Serv
     }
     if (call?.target.verb === 'deletecollection' && call.resource.kind.schema !== undefined) {
       // Unlike a read, a deletion cannot be repeated, so it first learns whether the CRD has changed.
-      yield* awaitRevision(deps.registry, undefined, call.deadlineMs)
+      yield* awaitRevision(deps.registry, undefined, call)
       call = { ...rerouteIfKindChanged(deps, exchange, call), body: call.body, contentType: call.contentType }
     }
     if (call === undefined) reply = yield* serveUnstored(deps, exchange, incoming, serve, warnings)

@@ -1,20 +1,15 @@
 // Spreads requests over the store's members, as kube-apiserver's etcd client does.
 //
 // Upstream's client takes turns among all members to which it has a connection, however slow they are. So one bad
-// member of three stalls a third of the requests. A detour through a healthy follower changes nothing but the cost, so
-// the store client uses this class only while a follower lags.
-//
-// Upstream has a client for each resource. Each takes its own turns, and finds out for itself that a member is silent.
-// We wait for that only with etcd's timing. By default, a member takes turns from its first response until its first
-// timeout, so that failover from a paused or unreachable member stays quick.
+// member of three stalls a third of the requests. Upstream has a client for each resource. Each takes its own turns,
+// and finds out for itself that a member is silent.
 
 import { ask, type Flow, type Outcome, type Ref, sleep } from '../../../runtime/actor/index.js'
-import { seededRandom } from '../../../runtime/std/index.js'
-import type { StoreLag, StoreRef } from '../../../store/storage/index.js'
+import { recoveringDetail, type StoreRef } from '../../../store/storage/index.js'
 
 export type SendToStore<T> = (store: StoreRef, timeoutMs: number) => Flow<Outcome<T>>
 
-/** Only kabuki's own members report a lag. They respond to this message without the help of their leader. */
+/** A member responds to this message without the help of its leader. */
 interface MemberProtocol {
   status(): unknown
 }
@@ -32,78 +27,88 @@ interface Silence {
   readonly closedMs: Map<string, number>
 }
 
+export interface Keepalive {
+  /** A connection is pinged after this much silence. */
+  readonly keepaliveMs: number
+  /** It is closed if a ping or any other data is not acknowledged in this time. */
+  readonly keepaliveTimeoutMs: number
+}
+
 /**
- * Upstream pings a connection after 30 s of silence, and closes it if a ping or any other data is not acknowledged in
- * 10 s (keepaliveTime and keepaliveTimeout in storagebackend/factory/etcd3.go; gRPC also makes the latter the socket's
- * TCP_USER_TIMEOUT).
+ * These are keepaliveTime and keepaliveTimeout in storagebackend/factory/etcd3.go. gRPC also makes the latter the
+ * socket's TCP_USER_TIMEOUT.
  */
-const keepaliveMs = 30_000
-const keepaliveTimeoutMs = 10_000
+export const keepaliveDefaults: Keepalive = { keepaliveMs: 30_000, keepaliveTimeoutMs: 10_000 }
 const reconnectTimeoutMs = 20_000 // This is upstream's dialTimeout.
-const leaderPollMs = 100
+const leaderPollMs = { min: 5, max: 100 }
 const resourcesMax = 1_000
 
 export class RoundRobin {
   readonly #ctx: RoundRobinContext
-  readonly #lag: StoreLag
+  readonly #keepalive: Keepalive
   readonly #nextIndexes = new Map<string, number>()
-  readonly #random = seededRandom(1)
   readonly #silences = new Map<StoreRef, Silence>()
   readonly #lastResponseMs = new Map<StoreRef, number>()
   readonly #reconnecting = new Set<StoreRef>()
 
-  constructor(ctx: RoundRobinContext, lag: StoreLag) {
+  constructor(ctx: RoundRobinContext, keepalive: Keepalive) {
     this.#ctx = ctx
-    this.#lag = lag
+    this.#keepalive = keepalive
   }
 
   /**
-   * Returns the member whose turn it is to serve this key, or undefined if none is connected. A read of the revision
-   * has no key and may be for any resource, so its turn is random.
+   * Returns the member whose turn it is to serve this key, or the one after `failed` if the request is repeated.
    */
-  pick(stores: readonly StoreRef[], key: string): StoreRef | undefined {
+  pick(stores: readonly StoreRef[], key: string, failed: StoreRef | undefined): StoreRef {
     const resource = resourceOf(key)
-    const connected = stores.filter(store => this.#ctx.nowMs < this.#closedMsOf(store, resource))
-    for (const store of stores) if (!connected.includes(store)) this.#startReconnecting(store)
-    if (connected.length === 0) return undefined
-    if (key === '') return connected[Math.floor(this.#random() * connected.length)]
-    if (this.#nextIndexes.size >= resourcesMax) this.#nextIndexes.clear()
-    const index = (this.#nextIndexes.get(resource) ?? 0) % connected.length
-    this.#nextIndexes.set(resource, index + 1)
-    return connected[index]
+    const members = this.#connectedOrAll(stores, resource)
+    const failedIndex = failed === undefined ? -1 : members.indexOf(failed)
+    const turn = failedIndex >= 0 ? failedIndex + 1 : this.#takeTurn(resource, members.length)
+    return members[turn % members.length] as StoreRef
   }
 
   /**
    * A member without a leader rejects a request at once. etcd keeps it until there is a leader or the request times
    * out, so we repeat it for that long.
    */
-  *send<T>(store: StoreRef, key: string, deadlineMs: number, send: SendToStore<T>): Flow<Outcome<T>> {
+  *send<T>(store: StoreRef, key: string, timeoutMs: number, send: SendToStore<T>): Flow<Outcome<T>> {
     const resource = resourceOf(key)
-    const untilMs = Math.min(
-      deadlineMs,
-      this.#ctx.nowMs + this.#lag.requestTimeoutMs,
-      this.#closedMsOf(store, resource)
-    )
-    for (;;) {
+    const { nowMs } = this.#ctx
+    const closedMs = this.#closedMsOf(store, resource)
+    const untilMs = closedMs > nowMs ? Math.min(nowMs + timeoutMs, closedMs) : nowMs + timeoutMs
+    for (let pollMs = leaderPollMs.min; ; pollMs = Math.min(2 * pollMs, leaderPollMs.max)) {
       const sentMs = this.#ctx.nowMs
       const outcome = yield* send(store, Math.max(1, untilMs - sentMs))
       if (isTimeout(outcome)) this.#recordSilence(store, resource, sentMs)
       else this.#recordResponse(store)
-      const lacksLeader = !outcome.ok && outcome.error.definite && outcome.error.code === 'no leader'
-      if (!lacksLeader || untilMs - this.#ctx.nowMs < 2 * leaderPollMs) return outcome
-      yield* sleep('monotonic', leaderPollMs)
+      if (!lacksLeader(outcome) || untilMs - this.#ctx.nowMs < 2 * leaderPollMs.max) return outcome
+      yield* sleep('monotonic', pollMs)
     }
+  }
+
+  #takeTurn(resource: string, memberCount: number): number {
+    if (this.#nextIndexes.size >= resourcesMax) this.#nextIndexes.clear()
+    const index = (this.#nextIndexes.get(resource) ?? 0) % memberCount
+    this.#nextIndexes.set(resource, index + 1)
+    return index
+  }
+
+  /** If no member is connected, a request is the attempt to reconnect. */
+  #connectedOrAll(stores: readonly StoreRef[], resource: string): readonly StoreRef[] {
+    if (this.#silences.size === 0) return stores
+    const connected = stores.filter(store => this.#ctx.nowMs < this.#closedMsOf(store, resource))
+    for (const store of stores) if (!connected.includes(store)) this.#startReconnecting(store)
+    return connected.length === 0 ? stores : connected
   }
 
   #closedMsOf(store: StoreRef, resource: string): number {
     const silence = this.#silences.get(store)
-    const isResponding = silence === undefined && this.#lastResponseMs.has(store)
-    if (!isResponding && !this.#lag.hasEtcdTiming) return Number.NEGATIVE_INFINITY
     return silence?.closedMs.get(resource) ?? silence?.allClosedMs ?? Number.POSITIVE_INFINITY
   }
 
   #recordSilence(store: StoreRef, resource: string, sentMs: number): void {
     if ((this.#lastResponseMs.get(store) ?? Number.NEGATIVE_INFINITY) > sentMs) return // The member is only slow.
+    const { keepaliveMs, keepaliveTimeoutMs } = this.#keepalive
     const silence = this.#silences.get(store) ?? {
       allClosedMs: sentMs + keepaliveMs + keepaliveTimeoutMs,
       closedMs: new Map()
@@ -132,6 +137,12 @@ export class RoundRobin {
 }
 
 const isTimeout = (outcome: Outcome<unknown>): boolean => !outcome.ok && outcome.error.code === 'timeout'
+
+const lacksLeader = (outcome: Outcome<unknown>): boolean =>
+  !outcome.ok &&
+  outcome.error.definite &&
+  outcome.error.code === 'no leader' &&
+  outcome.error.detail !== recoveringDetail
 
 /** Returns the segment after `/registry/`, which names a resource or its group. */
 const resourceOf = (key: string): string => key.split('/', 3)[2] ?? ''

@@ -6,9 +6,8 @@
 //   repeatable, because at most one attempt takes effect.
 // - Objects are encrypted and decrypted here (see encryption/), and large ones are compressed before they are sent
 //   (lib/runtime/std/compressed-value.ts).
-// - If membership can change, the client rediscovers the members after the last one in its list has failed.
-// - The client switches to the leader once a follower has named it. While the leader reports that a follower lags, an
-//   API server's client takes turns among the members instead, as upstream's always does (see round-robin.ts).
+// - If membership can change, the client rediscovers the members after all of them have failed.
+// - Requests take turns among the members (see round-robin.ts). A watch stays with one member until that fails.
 // - Once the store is found to have been restored from a backup, every request fails.
 
 import { ask, type Failure, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
@@ -16,7 +15,6 @@ import { packValue } from '../../../runtime/std/index.js'
 import type {
   StoreEvent,
   StoreKeyValue,
-  StoreLag,
   StoreOp,
   StoreOpResult,
   StoreRange,
@@ -26,9 +24,10 @@ import type {
   StoreTxnResponse,
   StoreWatchBatch
 } from '../../../store/storage/index.js'
+import { electionTimeoutMsDefault, requestTimeoutMsOf } from '../../../store/storage/index.js'
 import { errors } from '../../object/index.js'
 import type { EncryptionTransformer } from './encryption/encryption-transformer.js'
-import { RoundRobin, type SendToStore } from './round-robin.js'
+import { type Keepalive, keepaliveDefaults, RoundRobin, type SendToStore } from './round-robin.js'
 
 /** These failures depend on the request or on the state of the whole store, so trying another member would not help. */
 const nonRetryableCodes = new Set([
@@ -46,25 +45,12 @@ const nonRetryableCodes = new Set([
   ...['request too large', 'too many ops', 'duplicate key', 'empty key', 'key not found', 'lease not found']
 ])
 
-/**
- * An unresponsive member is skipped after this time, by which the others have elected a leader. The timeout doubles in
- * each round, because all members may be slow.
- */
-const attemptTimeoutMs = 1_000
-const attemptTimeoutMsMax = 8_000
-/**
- * A transaction that cannot be resent fails when its attempt times out, so it waits as long as a request in etcd does.
- */
-const onlyAttemptTimeoutMs = 7_000
+/** A lost request to the only member is resent after this time, as TCP would resend it. */
+const retransmitAfterMs = 1_000
+/** The wait before a request is resent doubles in each round up to this limit, because all members may be slow. */
+const resendAfterMsMax = 8_000
 const retryDelayMs = 10
 const retryDelayMsMax = 200
-
-/**
- * After a member times out, hints that it is the leader are ignored for this long. The other members may be able to
- * reach it while this client cannot.
- */
-const avoidMemberMs = 30_000
-const timeoutCode = 'timeout'
 
 // A range is read in pages, so that no message is too large.
 const pageKeys = 2000
@@ -83,6 +69,19 @@ interface KeyRange {
 /** Discovers the store's current members. Returns an empty list if they are unknown. */
 export type FindStores = () => Flow<readonly StoreRef[]>
 
+export interface StoreClientTiming extends Keepalive {
+  /** The store's election timeout, from which etcd derives how long a request may wait at a member. */
+  readonly electionTimeoutMs: number
+  /** A request that is safe to resend goes to the next member after this time. By default it waits like any other. */
+  readonly resendAfterMs: number
+}
+
+interface StoreClientOptions {
+  readonly find?: FindStores | undefined
+  readonly transformer?: EncryptionTransformer | undefined
+  readonly timing?: Partial<StoreClientTiming> | undefined
+}
+
 export interface TxnOutcome {
   readonly outcome: Outcome<StoreTxnResponse>
   /** True if an earlier attempt may have been applied. A failed comparison may then be caused by our own write. */
@@ -98,20 +97,19 @@ export class StoreClient {
   restored: Failure | undefined
   #currentIndex = 0
   #isDiscovering = false
-  /** This is set while a follower lags. */
-  #roundRobin: RoundRobin | undefined
-  readonly #avoidedUntilMs = new Map<StoreRef, number>() // The time until which each member is avoided.
+  readonly #roundRobin: RoundRobin
+  readonly #requestTimeoutMs: number
+  readonly #resendAfterMs: number
 
-  constructor(
-    stores: readonly StoreRef[],
-    ctx: StoreClientContext,
-    find?: FindStores,
-    transformer?: EncryptionTransformer
-  ) {
+  constructor(stores: readonly StoreRef[], ctx: StoreClientContext, options: StoreClientOptions = {}) {
+    const { find, transformer, timing = {} } = options
     this.#transformer = transformer
     this.#stores = stores
     this.#ctx = ctx
     this.#find = find
+    this.#roundRobin = new RoundRobin(ctx, { ...keepaliveDefaults, ...timing })
+    this.#requestTimeoutMs = requestTimeoutMsOf(timing.electionTimeoutMs ?? electionTimeoutMsDefault)
+    this.#resendAfterMs = timing.resendAfterMs ?? this.#requestTimeoutMs
   }
 
   /**
@@ -122,44 +120,31 @@ export class StoreClient {
     return this.#stores.length === 1 && this.#find === undefined
   }
 
-  get isBalancing(): boolean {
-    return this.#roundRobin !== undefined
+  get hasSeveralMembers(): boolean {
+    return this.#stores.length > 1
   }
 
-  /** The member that serves watches, and all requests unless they are balanced. It is normally the leader. */
+  /** The member that serves watches. */
   get current(): StoreRef {
     return this.#stores[this.#currentIndex % this.#stores.length] as StoreRef
   }
 
-  /** Switches to the next member if `failed` is still the current one. `code` is the code of its failure. */
-  failOver(failed: StoreRef, code = timeoutCode): void {
+  /** Moves watches to the next member if `failed` is still the current one. */
+  failOver(failed: StoreRef): void {
     if (this.current !== failed) return
-    if (code === timeoutCode) this.#avoidedUntilMs.set(failed, this.#ctx.nowMs + avoidMemberMs)
     this.#currentIndex = (this.#currentIndex + 1) % this.#stores.length
-    if (this.#currentIndex !== 0 || this.#find === undefined || this.#isDiscovering) return
+    if (this.#currentIndex === 0) this.#startDiscovery()
+  }
+
+  #startDiscovery(): void {
+    if (this.#find === undefined || this.#isDiscovering) return
     this.#isDiscovering = true
     this.#ctx.run(this.#rediscoverMembers(this.#find))
   }
 
-  /** Switches to the leader, unless it recently timed out. */
-  #switchToLeader(leader: string): void {
-    const index = this.#stores.indexOf(leader as StoreRef)
-    if (index >= 0 && (this.#avoidedUntilMs.get(leader as StoreRef) ?? 0) <= this.#ctx.nowMs) this.#currentIndex = index
-  }
-
-  #updateBalancing(lag: StoreLag | undefined): void {
-    if (lag === undefined) this.#roundRobin = undefined
-    else this.#roundRobin ??= new RoundRobin(this.#ctx, lag)
-  }
-
-  /** Sends a request to one member. `timeoutMs` applies unless requests are balanced. */
-  *#attempt<T>(key: string, timeoutMs: number, deadlineMs: number, send: SendToStore<T>): Flow<Outcome<T>> {
-    const roundRobin = this.#roundRobin
-    const picked = roundRobin?.pick(this.#stores, key)
-    const store = picked ?? this.current
-    const isBalanced = roundRobin !== undefined && picked !== undefined
-    const outcome = isBalanced ? yield* roundRobin.send(store, key, deadlineMs, send) : yield* send(store, timeoutMs)
-    if (!outcome.ok && !nonRetryableCodes.has(outcome.error.code)) this.failOver(store, outcome.error.code)
+  *#attempt<T>(store: StoreRef, key: string, timeoutMs: number, send: SendToStore<T>): Flow<Outcome<T>> {
+    const outcome = yield* this.#roundRobin.send(store, key, timeoutMs, send)
+    if (!outcome.ok && outcome.error.code === 'timeout') this.failOver(store)
     return outcome
   }
 
@@ -169,7 +154,6 @@ export class StoreClient {
     if (found.length === 0) return
     const { current } = this
     this.#stores = found
-    this.#avoidedUntilMs.clear()
     this.#currentIndex = Math.max(0, found.indexOf(current))
   }
 
@@ -230,8 +214,9 @@ export class StoreClient {
     }
   }
 
-  *revision(deadlineMs: number): Flow<Outcome<{ readonly revision: number }>> {
-    return yield* this.#read('', deadlineMs, (store, timeoutMs) => ask(store, timeoutMs, 'revision'))
+  /** `prefix` names the resource for which the revision is needed, if there is one. */
+  *revision(deadlineMs: number, prefix = ''): Flow<Outcome<{ readonly revision: number }>> {
+    return yield* this.#read(prefix, deadlineMs, (store, timeoutMs) => ask(store, timeoutMs, 'revision'))
   }
 
   /** Decrypts the events of a watch, and drops those that cannot be decrypted. */
@@ -266,14 +251,14 @@ export class StoreClient {
     const encrypted: StoreTxn = { compares, success: success.map(packedOp), failure, packed: true, mayUseReserve }
     const key = keyOf(success[0])
     const send: SendToStore<StoreTxnResponse> = (store, timeoutMs) => ask(store, timeoutMs, 'txn', encrypted)
+    let store: StoreRef | undefined
     for (let tries = 1; ; tries++) {
       if (this.restored !== undefined) return { outcome: { ok: false, error: this.restored }, uncertain }
       const timeoutMs = repeatable ? this.#attemptTimeoutMs(tries, deadlineMs) : this.#onlyAttemptTimeoutMs(deadlineMs)
-      const outcome = yield* this.#attempt(key, timeoutMs, deadlineMs, send)
+      store = this.#roundRobin.pick(this.#stores, key, store)
+      const outcome = yield* this.#attempt(store, key, timeoutMs, send)
       if (outcome.ok) {
-        const { succeeded, revision, leader, lag } = outcome.value
-        this.#updateBalancing(lag)
-        if (leader !== undefined) this.#switchToLeader(leader)
+        const { succeeded, revision } = outcome.value
         return {
           outcome: { ok: true, value: { succeeded, revision, results: yield* this.#decryptResults(outcome.value) } },
           uncertain
@@ -297,9 +282,11 @@ export class StoreClient {
   }
 
   *#read<T>(key: string, deadlineMs: number, send: SendToStore<T>): Flow<Outcome<T>> {
+    let store: StoreRef | undefined
     for (let tries = 1; ; tries++) {
       if (this.restored !== undefined) return { ok: false, error: this.restored }
-      const outcome: Outcome<T> = yield* this.#attempt(key, this.#attemptTimeoutMs(tries, deadlineMs), deadlineMs, send)
+      store = this.#roundRobin.pick(this.#stores, key, store)
+      const outcome: Outcome<T> = yield* this.#attempt(store, key, this.#attemptTimeoutMs(tries, deadlineMs), send)
       if (outcome.ok || nonRetryableCodes.has(outcome.error.code)) return outcome
       if (!(yield* this.#backOff(tries, deadlineMs))) return outcome
     }
@@ -307,22 +294,24 @@ export class StoreClient {
 
   #attemptTimeoutMs(tries: number, deadlineMs: number): number {
     const rounds = Math.floor((tries - 1) / this.#stores.length)
-    const timeoutMs = Math.min(attemptTimeoutMs * 2 ** rounds, attemptTimeoutMsMax)
+    const firstMs = this.hasSeveralMembers ? this.#resendAfterMs : retransmitAfterMs
+    const timeoutMs = Math.max(firstMs, Math.min(firstMs * 2 ** rounds, resendAfterMsMax))
     return Math.max(1, Math.min(timeoutMs, deadlineMs - this.#ctx.nowMs))
   }
 
   /** If there is no other member to switch to afterwards, the attempt gets all the remaining time. */
   #onlyAttemptTimeoutMs(deadlineMs: number): number {
     const remainingMs = Math.max(1, deadlineMs - this.#ctx.nowMs)
-    return this.#stores.length === 1 ? remainingMs : Math.min(onlyAttemptTimeoutMs, remainingMs)
+    return this.hasSeveralMembers ? Math.min(this.#requestTimeoutMs, remainingMs) : remainingMs
   }
 
   /** Sleeps only after every member has been tried. Returns false if the deadline has passed. */
   *#backOff(tries: number, deadlineMs: number): Flow<boolean> {
     if (this.#ctx.nowMs >= deadlineMs) return false
-    const rounds = Math.floor(tries / this.#stores.length)
-    if (tries % this.#stores.length === 0)
-      yield* sleep('monotonic', Math.min(retryDelayMsMax, retryDelayMs * 2 ** Math.min(rounds, 10)))
+    if (tries % this.#stores.length !== 0) return true
+    this.#startDiscovery()
+    const rounds = tries / this.#stores.length
+    yield* sleep('monotonic', Math.min(retryDelayMsMax, retryDelayMs * 2 ** Math.min(rounds, 10)))
     return this.#ctx.nowMs < deadlineMs
   }
 }

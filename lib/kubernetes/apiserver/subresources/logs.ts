@@ -34,7 +34,7 @@ export interface LogChannel {
 export function* servePodLogs(registry: Registry, call: ResourceCall, channel: LogChannel): Flow<void> {
   const { resource, target } = call
   const options = parseLogOptions(call)
-  yield* awaitRevision(registry, '', call.deadlineMs)
+  yield* awaitRevision(registry, '', call)
   const entry = call.cacher.get(keyOf(resource, target.namespace, target.name))
   if (entry === undefined) throw errors.notFound(resource.groupResource, target.name)
   const pod = entry.object() as Pod

@@ -13,12 +13,9 @@ import { kubeletRouteOf, type RelayRoute } from './kubelet-connection.js'
 const nodeNamePattern = /^(?:https:)?([^:]+)(?::(\d*))?$/
 const proxyUrlPattern = /^\/api\/v1\/nodes\/[^/]+\/proxy([^?]*)(\?.*)?$/s
 
-export function* proxyNode(
-  registry: Registry,
-  { target, deadlineMs }: ResourceCall,
-  { url }: IncomingRequest
-): Flow<RelayRoute> {
-  yield* awaitRevision(registry, '', deadlineMs)
+export function* proxyNode(registry: Registry, call: ResourceCall, { url }: IncomingRequest): Flow<RelayRoute> {
+  const { target } = call
+  yield* awaitRevision(registry, '', call)
   const [, name = '', port = ''] = nodeNamePattern.exec(target.name) ?? []
   if (name === '') throw errors.badRequest(`invalid node request ${JSON.stringify(target.name)}`)
   const kubelet = kubeletRouteOf(registry, name)

@@ -26,7 +26,7 @@ export function* resolveStreamRoute(
   incoming: IncomingRequest
 ): Flow<RelayRoute | StubbedExec> {
   const { resource, target, query } = call
-  yield* awaitRevision(registry, '', call.deadlineMs)
+  yield* awaitRevision(registry, '', call)
   const pod = call.cacher.get(keyOf(resource, target.namespace, target.name))?.object() as Pod | undefined
   if (pod === undefined) throw errors.notFound(resource.groupResource, target.name)
   const isPortForward = target.subresource === 'portforward'

@@ -31,7 +31,7 @@ export function scale(registry: Registry, call: ResourceCall): Flow<HttpReply> {
 }
 
 function* getScale(registry: Registry, call: ResourceCall): Flow<HttpReply> {
-  yield* awaitRevision(registry, call.query.get('resourceVersion'), call.deadlineMs)
+  yield* awaitRevision(registry, call.query.get('resourceVersion'), call)
   const entry = call.cacher.get(keyOf(call.resource, call.target.namespace, call.target.name))
   if (entry === undefined) throw errors.notFound(call.resource.groupResource, call.target.name)
   const { scale: mapping } = call.resource.kind

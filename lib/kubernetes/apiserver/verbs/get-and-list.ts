@@ -15,7 +15,7 @@ import { awaitRevision, checkCacheIsLive } from './wait-for-resource-version.js'
 
 export function* get(registry: Registry, call: ResourceCall): Flow<HttpReply> {
   const { resource, target, query } = call
-  yield* awaitRevision(registry, query.get('resourceVersion'), call.deadlineMs)
+  yield* awaitRevision(registry, query.get('resourceVersion'), call)
   const entry = call.cacher.get(keyOf(resource, target.namespace, target.name))
   if (entry === undefined) throw missingEntryError(registry, call)
   yield* convertEntries(registry, resource, [entry])

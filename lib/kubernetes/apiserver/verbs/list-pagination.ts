@@ -86,13 +86,13 @@ export function* readPage(
     // A token without a revision continues at the latest revision. The server offers such a token in an `Expired`
     // error.
     if (revision > 0) return yield* readPageAtRevision(listContext, revision, start, true)
-    yield* awaitRevision(registry, '', call.deadlineMs)
+    yield* awaitRevision(registry, '', call)
     yield* prepareForSelection(listContext)
     return readPageFromCache(listContext, start, registry.cache.revision)
   }
   const exact = match === 'Exact' || (match === '' && limit > 0 && version !== '' && version !== '0')
   if (exact) return yield* readPageAtRevision(listContext, parseRevision(version), prefix, false)
-  yield* awaitRevision(registry, version, call.deadlineMs)
+  yield* awaitRevision(registry, version, call)
   if (version === '') call.cacher.progressRevision = registry.cache.revision
   yield* prepareForSelection(listContext)
   return readPageFromCache(listContext, prefix, call.cacher.frozenAt ?? registry.cache.revision)
@@ -115,7 +115,7 @@ function* readPageAtRevision(
 ): Flow<ListPage> {
   const { registry, call } = listContext
   const { cacher } = call
-  yield* awaitRevision(registry, String(revision), call.deadlineMs)
+  yield* awaitRevision(registry, String(revision), call)
   if (yield* hasExpired(registry, revision, start))
     throw historyError(listContext, 'compacted', revision, isContinuation ? start : undefined)
   // If the kind has not changed since, the cacher and its indexes serve the list. It may change during the preparation.

@@ -3,6 +3,7 @@
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { errors, field } from '../../object/index.js'
+import type { ResourceCall } from '../request/resource-request-and-response.js'
 import type { Storage } from '../storage/storage-dependencies.js'
 import { formatStoreFailure } from '../storage/store-client.js'
 import { freshTimeoutMs, revisionTimeoutMs } from '../storage/watch-cache/reflector.js'
@@ -19,9 +20,10 @@ export function checkCacheIsLive({ ctx, cache }: Storage): void {
 }
 
 /** As upstream, a consistent read waits for the store until the request's deadline. */
-function* awaitFresh({ ctx }: Storage, deadlineMs: number): Flow<void> {
+function* awaitFresh({ ctx }: Storage, { resource, deadlineMs }: ResourceCall): Flow<void> {
   for (;;) {
-    const fresh = yield* ask(ctx.self, Math.max(1, Math.min(revisionTimeoutMs, deadlineMs - ctx.nowMs)), 'fresh')
+    const timeoutMs = Math.max(1, Math.min(revisionTimeoutMs, deadlineMs - ctx.nowMs))
+    const fresh = yield* ask(ctx.self, timeoutMs, 'fresh', { prefix: resource.prefix })
     if (fresh.ok) return
     if (fresh.error.code === 'restored') throw errors.serviceUnavailable(fresh.error.detail)
     if (fresh.error.code === 'store' || ctx.nowMs >= deadlineMs)
@@ -30,10 +32,9 @@ function* awaitFresh({ ctx }: Storage, deadlineMs: number): Flow<void> {
 }
 
 /** Waits until the cache is recent enough to serve a read with this resource version. */
-export function* awaitRevision(storage: Storage, version: string | undefined, deadlineMs: number): Flow<void> {
+export function* awaitRevision(storage: Storage, version: string | undefined, call: ResourceCall): Flow<void> {
   const { ctx, cache } = storage
-  if (version === undefined || version === '' || cache.staleSinceMs !== undefined)
-    yield* awaitFresh(storage, deadlineMs)
+  if (version === undefined || version === '' || cache.staleSinceMs !== undefined) yield* awaitFresh(storage, call)
   if (version === undefined || version === '') return
   const revision = parseRevision(version)
   const reached = yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision })

@@ -73,7 +73,7 @@ export function* watch(
   checkCacheIsLive(registry)
   // A watch that resumes from a revision waits here only until the cache is initialized. For other watches, a failure
   // to reach the requested state is reported in the stream.
-  if (!needsCurrentState(options)) yield* awaitRevision(registry, '0', call.deadlineMs)
+  if (!needsCurrentState(options)) yield* awaitRevision(registry, '0', call)
   checkReadable(registry, selection.prefix)
   channel.begin()
   const openWatch = new OpenWatch(broadcast, call, presentation, channel)
@@ -102,7 +102,7 @@ function* streamEvents(
   const { ctx } = registry
   const { call, serializer } = openWatch
   try {
-    if (needsCurrentState(options)) yield* awaitRevision(registry, options.version, call.deadlineMs)
+    if (needsCurrentState(options)) yield* awaitRevision(registry, options.version, call)
     if (options.version === '') call.cacher.progressRevision = registry.cache.revision
     // A watch with neither initial events nor a revision starts at the latest revision.
     const since =

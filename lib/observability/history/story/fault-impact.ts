@@ -43,8 +43,6 @@ export interface FaultImpact {
   /** Whether an election ran or something was marked unhealthy since the fault began, whatever the cause. */
   readonly hasReactions: boolean
   readonly leader: { readonly atUs: number; readonly address: string } | undefined
-  /** Whether the store elected a leader with its own timing, which is quicker than etcd's. */
-  readonly isElectionQuick: boolean
   readonly write: WriteProbe
   /** The time since which the fault has been over and the cluster has had no new problems. */
   readonly recoveredUs: number | undefined
@@ -129,8 +127,6 @@ export class FaultImpactTracker {
       noticedUs: reactions.find(isRelated)?.atUs,
       hasReactions: reactions.length > 0,
       leader: elected ?? leaders[0],
-      // A leader that is stopped gracefully hands over at once in etcd too.
-      isElectionQuick: elected !== undefined && action.deed !== 'stop' && hasQuickElections(this.history, elected.atUs),
       write,
       recoveredUs:
         faultEndUs === undefined || faultEndUs >= untilUs || problems.some(isNew)
@@ -181,10 +177,6 @@ export class FaultImpactTracker {
 export const isSettled = ({ recoveredUs, untilUs, write }: FaultImpact): boolean =>
   recoveredUs !== undefined &&
   untilUs - recoveredUs >= (write.atUs === undefined && write.failure !== undefined ? writeWaitUs : settleUs)
-
-/** A member publishes its election timeout only if it has etcd's timing. */
-export const hasQuickElections = (history: ClusterHistory, us: number): boolean =>
-  history.actorsAt(us).every(actor => !isStore(actor) || actor.facts.electionTimeoutMs === undefined)
 
 /** Determines which kinds of effect the fault can have. `actors` holds the actors' states before the fault. */
 function faultScopeOf(

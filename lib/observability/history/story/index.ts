@@ -3,7 +3,7 @@
 
 export { healthOf, problemsAt, quorumSubject, selectProblems, worstHealthOf } from './cluster-problems.js'
 export { componentsAt, componentsOf } from './event-causes.js'
-export { type FaultImpact, FaultImpactTracker, hasQuickElections, isSettled } from './fault-impact.js'
+export { type FaultImpact, FaultImpactTracker, isSettled } from './fault-impact.js'
 export { isRemovalReason, type LeaderStatus, leadersAt } from './leaders.js'
 export { isNodeReady } from './notable-changes.js'
 export type { Sentence } from './sentence-merging.js'

@@ -10,10 +10,7 @@ import type { RaftView } from './read-only-raft-interface.js'
 /** The objects under which elections and resignations are recorded. */
 const elections = 'store'
 const resignations = 'store resignations'
-/**
- * A member notices a death at once, and a silence within two election timeouts. It looks back at least this far for the
- * cause.
- */
+/** A member notices a silence within two election timeouts. It looks back at least this far for the cause. */
 const detectionMsMin = 2_500
 
 /**
@@ -36,8 +33,6 @@ export class LeadershipHistory {
   #known: { readonly leader: string; readonly term: number } | undefined
   /** How the member lost that leader, unless it still has it. */
   #loss: { readonly atMs: number; readonly kind: Loss } | undefined
-  /** When this member was last told that its leader had exited. The notice may be about an earlier incarnation. */
-  #exitMs = Number.NEGATIVE_INFINITY
   /** What has made this member campaign in the current batch, although it had a leader. */
   #prompt: 'transfer' | 'request' | undefined
   /** The same for the campaign in which it gave up the known leader. */
@@ -47,7 +42,7 @@ export class LeadershipHistory {
     this.#raft = raft
     this.#members = new MembershipHistory(raft.membership)
     this.#hasPreVote = hasPreVote(config)
-    this.#detectionMs = Math.max(detectionMsMin, 2 * electionTimeoutMsOf(config))
+    this.#detectionMs = Math.max(detectionMsMin, 4 * electionTimeoutMsOf(config))
   }
 
   /**
@@ -60,10 +55,6 @@ export class LeadershipHistory {
     const reason = `${from} had reached term ${term} in elections without a pre-vote`
     const causes: Cause[] = [{ type: 'silence', address: from, forMs: this.#detectionMs }]
     ctx.recordDecision(resignations, 'stepped down', { reason, causes })
-  }
-
-  handleLeaderExit(ctx: MemberContext): void {
-    this.#exitMs = ctx.nowMs
   }
 
   /** Call this before a campaign that Raft's own timeout did not start. */
@@ -87,7 +78,6 @@ export class LeadershipHistory {
       ctx.recordDecision(elections, `became the leader for term ${term}`, this.#attributeElection(ctx))
     this.#known = { leader, term }
     this.#loss = undefined
-    this.#exitMs = Number.NEGATIVE_INFINITY
   }
 
   #observeNoLeader(ctx: MemberContext): void {
@@ -137,7 +127,6 @@ export class LeadershipHistory {
         causes
       }
     if (this.#lossPrompt === 'transfer') return { reason: `${leader} had asked it to take over`, causes }
-    if (this.#exitMs >= ctx.nowMs - forMs) return { reason: `${leader} had exited`, causes }
     if (kind === 'higherTerm') return { reason: `another member's election had ended the term of ${leader}`, causes }
     return { reason: `it had not heard from ${leader} for an election timeout`, causes }
   }

@@ -36,10 +36,6 @@ export class PeerMonitor {
     this.#dead.add(peer)
   }
 
-  isDead(peer: string): boolean {
-    return this.#dead.has(peer)
-  }
-
   monitorIfRestarted(ctx: MemberContext, sender: string): void {
     if (this.#dead.delete(sender)) ctx.monitor(sender)
   }

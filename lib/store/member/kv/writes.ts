@@ -1,13 +1,12 @@
 // Every client write starts here. A follower forwards it to the leader, once. The leader checks disk space, quota and
 // load, and then queues it as a proposal. Permissions are checked later, when the command is applied.
 
-import { ask, type DeferredReply, type Flow, Rejection, reject } from '../../../runtime/actor/index.js'
+import { ask, type DeferredReply, type Flow, type Rejection, reject } from '../../../runtime/actor/index.js'
 import type { Caller } from '../../auth/index.js'
 import type { Command, Op, OpResult, RangeOp, Txn } from '../../mvcc/index.js'
 import type { StoreCaller } from '../../storage/index.js'
 import type { AccessControl } from '../auth/access-control.js'
 import { toAuthResponse } from '../auth/responses.js'
-import type { FollowerLag } from '../consensus/follower-lag.js'
 import { forwardToLeader } from '../consensus/forwarding.js'
 import type { Proposals } from '../consensus/proposals.js'
 import type { RaftView } from '../consensus/read-only-raft-interface.js'
@@ -26,7 +25,6 @@ interface Dependencies {
   readonly fullDisks: Pick<FullDisks, 'canCommit'>
   readonly quota: Pick<Quota, 'checkInternalWrite' | 'checkExternalWrite'>
   readonly proposals: Pick<Proposals, 'enqueue' | 'pendingCount'>
-  readonly followerLag: Pick<FollowerLag, 'current'>
 }
 
 const pendingMax = 100_000
@@ -69,8 +67,7 @@ export class Writes {
   ): Flow<CommandResponse | Rejection> {
     const { raft } = this.#deps
     const proposal = caller === undefined ? command : { ...command, by: caller }
-    const forwarded = forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'propose', proposal))
-    return command.type === 'txn' ? addLeaderAddress(raft.leader, forwarded) : forwarded
+    return forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'propose', proposal))
   }
 
   #admit<V extends CommandResponse>(
@@ -111,27 +108,13 @@ export class Writes {
   #enqueueWithoutFailureBranch({ compares, success, failure }: Txn, reply: DeferredReply<CommandResponse>): void {
     const { stateMachine, proposals } = this.#deps
     proposals.enqueue({ type: 'txn', compares, success, failure: noOps }, reply, (result, revision) => {
-      if (result.type !== 'txn' || result.succeeded) return this.#addLag(toCommandResponse(result, revision))
+      if (result.type !== 'txn' || result.succeeded) return toCommandResponse(result, revision)
       const results = failure.map(
         (op): OpResult => ({ type: 'range', ...stateMachine.mvcc.keyspace.range(op as RangeOp, revision) })
       )
-      return this.#addLag(toCommandResponse({ type: 'txn', succeeded: false, results }, revision))
+      return toCommandResponse({ type: 'txn', succeeded: false, results }, revision)
     })
-  }
-
-  #addLag<V extends object>(response: V): V {
-    const lag = this.#deps.followerLag.current
-    return lag === undefined || response instanceof Rejection ? response : { ...response, lag }
   }
 }
 
 const isCurrentRead = (op: Op): boolean => op.type === 'range' && !op.revision
-
-/** Adds the leader's address to the response, so that the client can send its next transaction there directly. */
-function* addLeaderAddress<V extends object>(
-  leader: string | null,
-  forwarded: Flow<V | Rejection>
-): Flow<V | Rejection> {
-  const response = yield* forwarded
-  return leader === null || response instanceof Rejection ? response : { leader, ...response }
-}

@@ -9,14 +9,7 @@
 import type { DeferredReply } from '../../../runtime/actor/index.js'
 import { assert } from '../../../runtime/std/index.js'
 import { type CommandResult, LeaseClock } from '../../mvcc/index.js'
-import {
-  electionTicksOf,
-  electionTimeoutMsOf,
-  etcdElectionTimeoutMsOf,
-  hasEtcdTiming,
-  type MemberConfig,
-  tickMsOf
-} from '../config.js'
+import { electionTicksOf, electionTimeoutMsOf, type MemberConfig, tickMsOf } from '../config.js'
 import type { Proposals, ResponseBuilder } from '../consensus/proposals.js'
 import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type { MemberContext, ReadonlyContext, ResponseTo } from '../context.js'
@@ -32,8 +25,8 @@ interface Dependencies {
   readonly proposals: Pick<Proposals, 'enqueue' | 'enqueueInternal'>
 }
 
-/** With ticks of 50 ms, this matches etcd's limit of 1,000 revocations a second. */
-const revocationsPerTickMax = 50
+/** The leader revokes at most this many leases each time it wakes. */
+const revocationsPerWakeMax = 50
 const revocationRetryMs = 3_000
 /** This matches etcd's maxLeaseCheckpointBatchSize. */
 const checkpointsMax = 1_000
@@ -41,13 +34,9 @@ const checkpointsMax = 1_000
 const scanIntervalMs = { min: 200, max: 1_000 }
 /** The longest interval between two checkpoints of a lease. It only matters for long leases. */
 const checkpointEveryMsDefault = 5 * 60_000
-/** etcd has this minimum TTL with its default election timeout of one second. */
-const ttlSecondsMinDefault = 2
 
 /** etcd's minimum is one and a half election timeouts in whole ticks, rounded up to seconds. */
 function ttlSecondsMinOf(config: MemberConfig): number {
-  if (!hasEtcdTiming(config))
-    return Math.max(ttlSecondsMinDefault, Math.ceil((1.5 * electionTimeoutMsOf(config)) / 1000))
   const ticks = Math.floor(1.5 * electionTicksOf(config))
   return Math.ceil((ticks * tickMsOf(config)) / 1000)
 }
@@ -66,7 +55,7 @@ export class Lessor {
   constructor(deps: Dependencies) {
     this.#deps = deps
     const { config } = deps
-    this.#extensionMs = hasEtcdTiming(config) ? etcdElectionTimeoutMsOf(config) : electionTimeoutMsOf(config)
+    this.#extensionMs = electionTimeoutMsOf(config)
     this.ttlSecondsMin = ttlSecondsMinOf(config)
   }
 
@@ -139,7 +128,7 @@ export class Lessor {
   #revokeExpired(ctx: MemberContext): void {
     const clock = this.#clock
     if (clock === undefined || (clock.nextMs ?? Number.POSITIVE_INFINITY) > ctx.realMs) return
-    const ids = clock.takeExpired(ctx.realMs, revocationsPerTickMax, revocationRetryMs)
+    const ids = clock.takeExpired(ctx.realMs, revocationsPerWakeMax, revocationRetryMs)
     for (const id of ids) this.#deps.proposals.enqueueInternal({ type: 'leaseRevoke', id })
     ctx.log('leases expired', { leases: ids.length })
   }

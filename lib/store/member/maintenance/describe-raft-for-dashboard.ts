@@ -7,11 +7,7 @@ import type { Ticker } from '../consensus/ticker.js'
 
 const entriesMax = 12
 
-/**
- * `earlyCampaignMs` is the time at which the member campaigns to replace a dead leader, unless it has a new one by
- * then.
- */
-export function describeRaft(raft: RaftView, ticker: Pick<Ticker, 'timeAfter'>, earlyCampaignMs: number): ActorDetails {
+export function describeRaft(raft: RaftView, ticker: Pick<Ticker, 'timeAfter'>): ActorDetails {
   const { role, vote, supporters, lastIndex, commit, terms, timeout } = raft.electionDetails(entriesMax)
   return {
     facts: {
@@ -26,10 +22,7 @@ export function describeRaft(raft: RaftView, ticker: Pick<Ticker, 'timeAfter'>, 
       terms: terms.join(' ')
     },
     timeout: timeout && {
-      dueMs: Math.min(
-        ticker.timeAfter(timeout.remainingTicks),
-        raft.leader === null ? earlyCampaignMs : Number.POSITIVE_INFINITY
-      ),
+      dueMs: ticker.timeAfter(timeout.remainingTicks),
       lengthMs: Math.round(ticker.timeAfter(timeout.ticks) - ticker.timeAfter(0))
     }
   }

@@ -3,7 +3,6 @@
 
 import { reject, type Sink } from '../../../runtime/actor/index.js'
 import type { Membership } from '../../raft/index.js'
-import type { MemberConfig } from '../config.js'
 import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type { ContextFor, MemberContext, ReadonlyContext, ResultFor } from '../context.js'
 import type { LeadershipStatus, StoreStatus } from '../protocol.js'
@@ -19,7 +18,6 @@ interface PublishedStatus extends LeadershipStatus {
 }
 
 interface Dependencies {
-  readonly config: MemberConfig
   readonly raft: RaftView
   readonly stateMachine: StateMachineView
   readonly alarms: Pick<AlarmService, 'listKnown' | 'formatOwn'>
@@ -114,8 +112,7 @@ export class StatusReporter {
   }
 
   #publish(ctx: MemberContext, alarms: string): void {
-    const { config, raft, stateMachine } = this.#deps
-    const { electionTimeoutMs } = config
+    const { raft, stateMachine } = this.#deps
     const { term, leader, membership, lastIndex: logIndex, commit: commitIndex } = raft
     const { appliedIndex } = stateMachine
     const isLearner = !raft.isVoter
@@ -131,7 +128,6 @@ export class StatusReporter {
       commitIndex,
       appliedIndex,
       ...voters,
-      ...(electionTimeoutMs !== undefined && { electionTimeoutMs }),
       ...(alarms === '' ? {} : { alarms })
     })
   }

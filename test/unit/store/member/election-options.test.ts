@@ -10,7 +10,10 @@ import { readSubmittedExperiment } from '../../../../lib/tools/chaos/experiment/
 import { FakeDisk, MemberHarness, peers, self } from './member-harness.js'
 
 async function timingOf(options) {
-  const { machines } = buildTopology(resolveClusterConfig(await readStartOptions(options)), simulatedEnvironment)
+  const { machines } = buildTopology(
+    resolveClusterConfig(await readStartOptions({ timing: 'kubernetes', ...options })),
+    simulatedEnvironment
+  )
   const { args } = machines.flatMap(({ children }) => children).find(({ actor }) => actor === 'store')
   const { preVote = true, heartbeatTicks, electionTicks, electionJitterTicks } = raftConfigOf({ self }, args)
   return [
@@ -19,9 +22,11 @@ async function timingOf(options) {
   ]
 }
 
-t.test("either timing option selects etcd's default for the other", async t => {
-  t.strictSame(await timingOf({}), [true, 200, 450, 650])
-  t.strictSame(await timingOf({ preVote: false }), [false, 200, 450, 650])
+t.test("the defaults are etcd's, and an option changes only its own value", async t => {
+  t.strictSame(await timingOf({}), [true, 100, 1000, 2000])
+  t.strictSame(await timingOf({ timing: 'quick' }), [true, 100, 500, 1000])
+  t.strictSame(await timingOf({ timing: 'quick', heartbeatIntervalMs: 200 }), [true, 200, 1000, 2000])
+  t.strictSame(await timingOf({ preVote: false }), [false, 100, 1000, 2000])
   t.strictSame(await timingOf({ preVote: true, electionTimeoutMs: 5000 }), [true, 100, 5000, 10_000])
   t.strictSame(await timingOf({ flags: ['--pre-vote=false', '--heartbeat-interval=50'] }), [false, 50, 1000, 2000])
 })
@@ -54,7 +59,7 @@ t.test('without pre-vote, the first member does not campaign as soon as it resta
   const config = { raft: { preVote: false } }
   const hasCampaigned = (disk: FakeDisk, incarnation: number): boolean => {
     const harness = new MemberHarness([self, ...peers], disk, config, incarnation)
-    for (const peer of peers) harness.reply(peer, 'currentTerm', { term: 0 })
+    for (const peer of peers) harness.reply(peer, 'currentTerm', { term: 0, lastIndex: 0 })
     harness.settle()
     return harness.sentRaftMessages().some(({ type }) => type === 'vote')
   }

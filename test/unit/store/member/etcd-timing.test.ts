@@ -1,9 +1,9 @@
-// Tests that a member with etcd's timing waits for its timeouts as etcd does.
+// Tests that a member waits for its timeouts as etcd does.
 
 import t from 'tap'
 import { FakeDisk, MemberHarness, peers, self, startSingleMember } from './member-harness.js'
 
-const timing = { heartbeatIntervalMs: 100, electionTimeoutMs: 1000, leaseReads: true }
+const timing = { heartbeatIntervalMs: 100, electionTimeoutMs: 1000 }
 const heartbeat = { type: 'heartbeat', from: peers[0], to: self, term: 1, commit: 0, round: 1 } as const
 
 function startFollower(disk: FakeDisk, incarnation: number): MemberHarness {
@@ -28,7 +28,6 @@ t.test("a follower ignores its leader's death, and repeats a failed pre-vote aft
   for (let seed = 1; seed <= 20; seed++) {
     const harness = startFollower(new FakeDisk(), seed)
     harness.reportPeerDown(peers[0])
-    harness.reply(peers[0], 'leads', { leads: false })
     const firstMs = waitForPreVoteMs(harness)
     const secondMs = waitForPreVoteMs(harness)
     t.ok(firstMs > 900 && firstMs < 2000, `the first pre-vote comes after ${firstMs} ms`)

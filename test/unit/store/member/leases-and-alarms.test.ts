@@ -70,7 +70,7 @@ t.test('a lease expires one TTL after its last renewal, and its keys are deleted
 })
 
 t.test('a grant with an invalid lease ID or TTL is rejected, and a short TTL is raised to the minimum', async t => {
-  const harness = startSingleMember()
+  const harness = startSingleMember(undefined, { electionTimeoutMs: 1_000 })
   t.hasStrict(grant(harness, 1, 0), { ttlSeconds: 2 }, 'the minimum TTL is 2 s, as in etcd')
   for (const [id, ttlSeconds, code] of [
     [2 ** 53, 10, 'invalid'],

@@ -133,7 +133,7 @@ export class MemberHarness {
       { nowMs: () => this.nowMs, clusterMs: () => this.nowMs + this.advancedMs, skippedMs: () => this.#skippedMs },
       seededRandom(incarnation)
     )
-    this.cell.start({ clusterId: 'c', members, ...args })
+    this.cell.start({ clusterId: 'c', members, electionTimeoutMs: 500, ...args })
     this.#performEffects()
   }
 

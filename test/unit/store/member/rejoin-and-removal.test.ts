@@ -179,7 +179,7 @@ t.test('the leader keeps notifying removed members, so even one with a damaged l
     leader.settle()
   }
   const from = leader.effects.length
-  leader.tick(2 * removed.length)
+  leader.tick(4 * removed.length)
   const notified = leader.effects
     .slice(from)
     .flatMap(effect => (effect.kind === 'tell' && effect.type === 'removed' ? [effect.to] : []))

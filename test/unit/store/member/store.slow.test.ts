@@ -290,8 +290,8 @@ t.test('a deposed leader reports its pending writes as indeterminate', async t =
   harness.reply(peers[1], 'propose', { succeeded: true, revision: 5, results: [] })
   t.strictSame(
     harness.responseTo(id + 1),
-    { succeeded: true, revision: 5, results: [], leader: peers[1] },
-    'the response names the new leader'
+    { succeeded: true, revision: 5, results: [] },
+    "it relays the new leader's response"
   )
 })
 

@@ -58,3 +58,10 @@ export function electByVotesOnly(cluster: RaftTestCluster, id: string): void {
     }
   }
 }
+
+/** Makes followers give up their leader, as after an election timeout. Their pre-votes are lost. */
+export function forgetLeader(cluster: RaftTestCluster, ...ids: readonly string[]): void {
+  for (const id of ids) cluster.act(id, raft => raft.campaign())
+  const others = cluster.network.filter(({ type }) => type !== 'preVote')
+  cluster.network.splice(0, cluster.network.length, ...others)
+}

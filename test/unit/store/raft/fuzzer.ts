@@ -63,7 +63,6 @@ export function membershipFuzzOptions(seed: number): RaftFuzzOptions {
     losses: pick(random, [0, 0.01, 0.05]),
     transfers: pick(random, [0, 0.01]),
     coups: pick(random, [0, 0.003]),
-    leases: random() < 0.3,
     joints: pick(random, [0, 0.3, 0.8]),
     leaves: random() < 0.5
   }
@@ -73,30 +72,25 @@ export function membershipFuzzOptions(seed: number): RaftFuzzOptions {
 export interface RaftFuzzOptions extends Partial<FaultRates> {
   readonly size?: number
   readonly spares?: number
-  readonly leases?: boolean
   readonly leaves?: boolean
   readonly limits?: Partial<RaftLimits>
 }
 
 export function fuzzRaft(
   seed: number,
-  { size, spares, leases, leaves, limits, ...overrides }: RaftFuzzOptions = {}
+  { size, spares, leaves, limits, ...overrides }: RaftFuzzOptions = {}
 ): RaftTestCluster {
   const random = seededRandom(seed)
-  const time = { ticks: 0 }
   const cluster = new RaftTestCluster({
     size: size ?? pick(random, [3, 3, 5, 1, 2]),
     asyncSave: true,
     ...(leaves === true ? { leaves } : {}),
     ...(spares === undefined ? {} : { spares }),
-    ...(leases === true ? { leaseReads: () => ({ nowMs: () => time.ticks, leaseMs: 4 }) } : {}),
     random: () => seededRandom(forkSeed(random)),
     limits: {
       heartbeatTicks: 2,
       electionTicks: 6,
       electionJitterTicks: 6,
-      retryTicks: 3,
-      hintJitterTicksMax: 2,
       snapshotTicksMax: 10,
       appendBytesMax: 200,
       inflightMessagesMax: 3,
@@ -121,8 +115,7 @@ export function fuzzRaft(
     if (choice < 0.45) deliverOne(cluster, rates, random)
     else if (choice < 0.66) cluster.finishSave(id)
     else if (choice < 0.72) {
-      time.ticks++
-      for (const each of cluster.ids) if (random() < 0.8 || leases === true) cluster.tick(each)
+      for (const each of cluster.ids) if (random() < 0.8) cluster.tick(each)
     } else if (choice < 0.88) cluster.propose(id, `p${step}`)
     else if (choice < 0.94) cluster.read(id, ++context)
     else if (choice < 0.96) cluster.compact(id)
@@ -241,7 +234,7 @@ export function checkConvergence(cluster: RaftTestCluster): string | undefined {
   for (const member of cluster.members) if (member.raft === null) cluster.restart(member.id)
   for (const id of cluster.ids) cluster.finishSaves(id)
   let proposed = false
-  for (let round = 0; round < 60; round++) {
+  for (let round = 0; round < 120; round++) {
     for (const id of cluster.ids) {
       cluster.tick(id)
       cluster.finishSaves(id)

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { assert } from '../../../../lib/runtime/std/index.js'
 import { type Append, defaultLimits } from '../../../../lib/store/raft/index.js'
-import { clusterWithLeader, elect, ofType, proposeMany } from './cluster-setup.js'
+import { clusterWithLeader, elect, forgetLeader, ofType, proposeMany } from './cluster-setup.js'
 
 /**
  * Returns a cluster in which the leader `a` has a snapshot in flight to `c`, which is too far behind to catch up from
@@ -163,12 +163,12 @@ t.test('the leader finds the start of a long log conflict in a few round trips',
   for (const id of ['c', 'd', 'e']) for (const old of ['a', 'b']) cluster.disconnect(old, id)
   proposeMany(cluster, 'a', 50)
   cluster.settle()
-  for (const id of ['c', 'd', 'e']) cluster.act(id, raft => raft.peerDown('a'))
+  forgetLeader(cluster, 'c', 'd', 'e')
   elect(cluster, 'c')
   proposeMany(cluster, 'c', 60)
   cluster.settle()
   cluster.crash('c')
-  for (const id of ['d', 'e']) cluster.act(id, raft => raft.peerDown('c'))
+  forgetLeader(cluster, 'd', 'e')
   cluster.restart('c')
   elect(cluster, 'd') // The new leader probes a and b starting from the end of its own log.
   cluster.heal()

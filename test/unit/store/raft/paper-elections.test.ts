@@ -2,7 +2,7 @@
 // paraphrases the statement.
 
 import t from 'tap'
-import { initialMembership, type Message, majority, Raft } from '../../../../lib/store/raft/index.js'
+import { defaultLimits, initialMembership, type Message, majority, Raft } from '../../../../lib/store/raft/index.js'
 import { append, appendAck, entry, heartbeat, type MessageOfType, SingleMember, vote, voters } from './single-member.js'
 
 // Section 5.1: Raft basics.
@@ -128,7 +128,7 @@ t.test('5.2: a candidate accepts a leader of the same or a later term, but not o
 t.test('5.2: after a split vote, a candidate times out and starts a new election', async t => {
   const node = new SingleMember({ term: 1 })
   node.raft.campaign()
-  node.processReady().tick(10)
+  node.processReady().tick(defaultLimits.electionTicks + defaultLimits.electionJitterTicks)
   t.equal(node.sentOfType('preVote').length, 8)
 })
 

@@ -226,7 +226,6 @@ t.test('6: a new leader ends joint consensus only after applying the entries of 
   const other = new SingleMember().receive(
     append(1, [0, 0], [entry(1, 1), { index: 2, term: 1, kind: 'config', data }], 1)
   )
-  other.raft.peerDown('b')
   other.raft.campaign()
   other.processReady()
   grantVotes(other, 'b', 'c')
@@ -282,7 +281,6 @@ t.test(
     const leave = { index: 3, term: 1, kind: 'config', data: encodeChange({ kind: 'leave' }, '') } as const
     const config = { index: 2, term: 1, kind: 'config', data: encodeChange(replaceAll, '') } as const
     const other = new SingleMember().receive(append(1, [0, 0], [entry(1, 1), config, leave], 2))
-    other.raft.peerDown('b')
     other.raft.campaign()
     grantVotes(other.processReady(), 'b', 'c', 'f', 'g')
     other.receive(...['b', 'c', 'f', 'g'].map(from => appendAck(from, 2, 4)))

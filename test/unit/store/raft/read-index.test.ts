@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { defaultLimits } from '../../../../lib/store/raft/index.js'
-import { clusterWithLeader, elect, electByVotesOnly, ofType } from './cluster-setup.js'
+import { clusterWithLeader, elect, electByVotesOnly, forgetLeader, ofType } from './cluster-setup.js'
 
 t.test('many reads share one heartbeat round and wait for a quorum', async t => {
   const cluster = clusterWithLeader(5)
@@ -22,8 +22,7 @@ t.test('many reads share one heartbeat round and wait for a quorum', async t => 
 t.test('a deposed leader serves no reads', async t => {
   const cluster = clusterWithLeader(3)
   cluster.isolate('a')
-  cluster.act('b', raft => raft.peerDown('a'))
-  cluster.act('c', raft => raft.peerDown('a'))
+  forgetLeader(cluster, 'b', 'c')
   elect(cluster, 'b')
   cluster.propose('b', 'new')
   cluster.settle()
@@ -47,7 +46,7 @@ t.test('a new leader serves no reads until it has committed an entry of its term
   t.equal(cluster.acknowledged, 2)
   cluster.network.length = 0
   cluster.crash('a')
-  for (const id of ['b', 'c']) cluster.act(id, raft => raft.peerDown('a'))
+  forgetLeader(cluster, 'b', 'c')
   electByVotesOnly(cluster, 'b')
   cluster.read('b', 1)
   t.equal(ofType(cluster.network, 'heartbeat').length, 0, 'no heartbeat round is started')
@@ -105,7 +104,7 @@ t.test('heartbeat responses from an earlier round do not confirm a later read', 
   while (ofType(cluster.network, 'heartbeatResponse').length < 2) cluster.deliver(0)
   const stale = cluster.network.splice(0)
   cluster.isolate('a')
-  for (const id of ['b', 'c']) cluster.act(id, raft => raft.peerDown('a'))
+  forgetLeader(cluster, 'b', 'c')
   elect(cluster, 'b')
   cluster.propose('b', 'new')
   cluster.settle()

@@ -3,7 +3,15 @@
 
 import t from 'tap'
 import { defaultLimits, encodeChange, initialMembership, Raft } from '../../../../lib/store/raft/index.js'
-import { clusterWithLeader, createCluster, elect, electByVotesOnly, ofType, proposeMany } from './cluster-setup.js'
+import {
+  clusterWithLeader,
+  createCluster,
+  elect,
+  electByVotesOnly,
+  forgetLeader,
+  ofType,
+  proposeMany
+} from './cluster-setup.js'
 import type { RaftTestCluster } from './test-cluster.js'
 
 const text = (bytes: Uint8Array | undefined): string => new TextDecoder().decode(bytes)
@@ -69,7 +77,7 @@ t.test('an entry of an older term is not committed by counting replicas (figure 
   cluster.settle()
   cluster.crash('a')
   cluster.crash('b')
-  for (const id of ['c', 'd', 'e']) cluster.act(id, raft => raft.peerDown('a'))
+  forgetLeader(cluster, 'c', 'd', 'e')
   electByVotesOnly(cluster, 'e')
   cluster.crash('e')
   cluster.network.length = 0
@@ -90,7 +98,7 @@ t.test('an entry of an older term is not committed by counting replicas (figure 
   cluster.crash('b')
   cluster.heal()
   cluster.restart('e')
-  cluster.act('c', raft => raft.peerDown('a'))
+  forgetLeader(cluster, 'c')
   elect(cluster, 'e')
   cluster.advanceTicks(20)
   t.equal(cluster.committed[1]?.term, 2, 'e can still overwrite x')
@@ -108,18 +116,13 @@ const ticksToLeader = (cluster: RaftTestCluster): number => {
   return 500
 }
 
-t.test('a dead leader is replaced in under 0.3 s if its peers are notified, and otherwise in under 1 s', async t => {
+t.test('a dead leader is replaced after an election timeout, even if its death is reported', async t => {
   for (const size of [3, 5]) {
-    for (const hinted of [true, false]) {
-      const cluster = clusterWithLeader(size)
-      cluster.crash('a')
-      if (hinted) for (const id of cluster.ids) cluster.act(id, raft => raft.peerDown('a'))
-      const ticks = ticksToLeader(cluster)
-      t.ok(
-        ticks <= (hinted ? 10 : 80),
-        `the election is fast enough with ${size} members (notified: ${hinted}, ${ticks} ticks)`
-      )
-    }
+    const cluster = clusterWithLeader(size)
+    cluster.crash('a')
+    for (const id of cluster.ids) cluster.act(id, raft => raft.peerDown('a'))
+    const ticks = ticksToLeader(cluster)
+    t.ok(ticks >= defaultLimits.electionTicks && ticks <= 80, `${size} members need ${ticks} ticks`)
   }
 })
 

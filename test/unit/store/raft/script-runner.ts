@@ -91,7 +91,6 @@ function formatChange(data: Uint8Array): string {
 const commandsWithoutOutput: Readonly<Record<string, (cluster: RaftTestCluster, args: readonly string[]) => void>> = {
   campaign: (cluster, [id = '']) => cluster.act(id, raft => raft.campaign()),
   down: (cluster, [id = '', peer = '']) => cluster.act(id, raft => raft.peerDown(peer)),
-  release: (cluster, [id = '', term = '0']) => cluster.act(id, raft => raft.releaseLease(Number(term))),
   tick: (cluster, [id = '', times = '1']) => cluster.tick(id, Number(times)),
   compact: (cluster, [id = '']) => cluster.compact(id),
   crash: (cluster, [id = '']) => cluster.crash(id),
@@ -109,8 +108,6 @@ const commandsWithoutOutput: Readonly<Record<string, (cluster: RaftTestCluster, 
 
 class ScriptRunner {
   #cluster: RaftTestCluster | undefined
-  #nowMs = 0
-  #clocksAgree = true
   readonly #seen = new Set<string>()
 
   get #activeCluster(): RaftTestCluster {
@@ -149,12 +146,6 @@ class ScriptRunner {
         return [this.#transfer(first, second)]
       case 'read':
         return [this.#activeCluster.read(first, Number(second)) ? 'accepted' : 'refused', ...this.#newReadResults()]
-      case 'clock':
-        this.#nowMs += Number(first)
-        return []
-      case 'clocks':
-        this.#clocksAgree = first === 'agree'
-        return []
       case 'drop':
         return this.#drop(args)
       case 'deliver':
@@ -175,7 +166,7 @@ class ScriptRunner {
 
   #createCluster(args: readonly string[]): string[] {
     const options = Object.fromEntries(args.map(arg => arg.split('='))) as Record<string, string>
-    const { size, spares, leaseMs, ...limits } = options
+    const { size, spares, ...limits } = options
     let incarnations = 0
     this.#cluster = new RaftTestCluster({
       size: Number(size ?? 3),
@@ -191,16 +182,7 @@ class ScriptRunner {
           hasDrawn = true
           return ++incarnations / 100
         }
-      },
-      ...(leaseMs === undefined
-        ? {}
-        : {
-            leaseReads: () => ({
-              nowMs: () => this.#nowMs,
-              leaseMs: Number(leaseMs),
-              clocksAgree: () => this.#clocksAgree
-            })
-          })
+      }
     })
     return []
   }

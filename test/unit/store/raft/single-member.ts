@@ -176,7 +176,6 @@ export function jointCandidate(change = changeToThree): SingleMember {
   const node = new SingleMember().receive(
     append(1, [0, 0], [entry(1, 1), { index: 2, term: 1, kind: 'config', data }], 2)
   )
-  node.raft.peerDown('b')
   node.raft.campaign()
   return node.processReady()
 }

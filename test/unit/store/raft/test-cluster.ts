@@ -12,7 +12,6 @@ import {
   type HardState,
   initialMembership,
   isVoterOf,
-  type LeaseReads,
   type Membership,
   type Message,
   membersOf,
@@ -48,7 +47,6 @@ export interface TestMember {
 export interface RaftTestClusterOptions {
   readonly size: number
   readonly spares?: number // The number of extra servers that run but are not members until they are added.
-  readonly leaseReads?: (id: string) => LeaseReads
   readonly limits?: Partial<RaftLimits>
   readonly random: (id: string) => () => number
   readonly asyncSave?: boolean // The test finishes saves itself.
@@ -146,12 +144,11 @@ export class RaftTestCluster {
     const { disk } = member
     const recovered = { hardState: disk.hardState, entries: [...disk.entries], snapshot: disk.snapshot }
     member.applied = disk.snapshot?.index ?? 0
-    const { limits, leaseReads, random } = this.#options
+    const { limits, random } = this.#options
     const config = {
       ...limits,
       id,
       membership: this.#initialMembership,
-      leaseReads: leaseReads?.(id),
       random: random(id)
     }
     const isNew = disk.hardState.term === 0 && disk.entries.length === 0 && disk.snapshot === null

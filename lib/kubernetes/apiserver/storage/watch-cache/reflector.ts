@@ -72,6 +72,8 @@ export class CacheReflector {
   readonly #store: StoreClient
   readonly #callbacks: ReflectorCallbacks
   #freshnessWaiters: DeferredReply<CacheRevision>[] = []
+  /** The key prefix of the resource for which the first of those waiters reads. */
+  #freshnessPrefix = ''
   #isReadingRevision = false
   #revisionWaiters: {
     readonly revision: number
@@ -102,18 +104,19 @@ export class CacheReflector {
   }
 
   /** Replies once the cache contains every write that was acknowledged before this call. */
-  awaitFresh(deferredReply: DeferredReply<CacheRevision>): void {
+  awaitFresh(deferredReply: DeferredReply<CacheRevision>, prefix = ''): void {
+    if (this.#freshnessWaiters.length === 0) this.#freshnessPrefix = prefix
     this.#freshnessWaiters.push(deferredReply)
   }
 
   /**
    * Call this after each batch of messages. All waiters from that batch, and those that arrived during the previous
-   * read, share one read of the store's revision. While reads are balanced over the members, a batch does not wait for
+   * read, share one read of the store's revision. If reads take turns among several members, a batch does not wait for
    * the previous read, or one slow member would delay them all.
    */
   endBatch(): void {
     if (this.#isReadingRevision || this.#freshnessWaiters.length === 0) return
-    this.#isReadingRevision = !this.#store.isBalancing
+    this.#isReadingRevision = !this.#store.hasSeveralMembers
     this.#callbacks.run(this.#readStoreRevision())
   }
 
@@ -130,7 +133,7 @@ export class CacheReflector {
     this.#freshnessWaiters = []
     const cachedRevision = this.#cache.revision
     const deadlineMs = this.#callbacks.nowMs + revisionTimeoutMs
-    const outcome = yield* this.#store.revision(deadlineMs)
+    const outcome = yield* this.#store.revision(deadlineMs, this.#freshnessPrefix)
     this.#isReadingRevision = false
     if (outcome.ok) {
       this.#detectRestore(outcome.value.revision, cachedRevision)
@@ -254,7 +257,7 @@ export class CacheReflector {
       if (!opened.ok) {
         if (opened.error.code === 'compacted') return
         this.#handleRestore(opened.error)
-        this.#store.failOver(store, opened.error.code)
+        this.#store.failOver(store)
         yield* sleep('monotonic', reopenDelayMs)
         continue
       }
@@ -265,8 +268,7 @@ export class CacheReflector {
         if (batch.kind === 'items') {
           this.#apply(yield* this.#store.decryptBatches(batch.items))
           if (this.#store.current === store) continue
-          // The store client has switched members, usually to the leader, which reports changes first. Reopen the watch
-          // there.
+          // A request to this member has timed out, so the watch moves to the next one.
           source.close()
           break
         }
@@ -280,7 +282,7 @@ export class CacheReflector {
           break
         } else {
           if (batch.kind === 'failed' && batch.error.code === 'compacted') return
-          this.#store.failOver(store, batch.kind === 'failed' ? batch.error.code : batch.kind)
+          this.#store.failOver(store)
           // Avoid a busy loop, because etcd may repeatedly open a watch and cancel it immediately.
           if (this.#store.hasSingleEndpoint) yield* sleep('monotonic', reopenDelayMs)
           break

@@ -27,8 +27,6 @@ export interface VoteRejection {
 const forcedTimeoutUsMax = 20_000
 /** This is shorter than an election timeout. The first member campaigns at startup without waiting for its timer. */
 const startUsMax = 400_000
-// A member starts an election within this time after its connection to the leader closes.
-const disconnectUsMax = 120_000
 
 /** Derives the reason for a denied vote from the request and from the voter's state at the time of its response. */
 export function explainVoteRejection(
@@ -108,15 +106,6 @@ export function explainElectionStart(
       : String(states[lastWithLeaderIndex]?.facts.leader ?? address)
   if (leader === address) return { text: `${name} has no leader, and its timer expires`, brief: 'its timer expired' }
   const oldLeaderName = memberName(leader)
-  if (
-    history
-      .messagesBetween(us - disconnectUsMax, us)
-      .some(({ kind, from, to }) => kind === 'down' && from === leader && to === address)
-  )
-    return {
-      text: `${name} saw its connection to ${oldLeaderName} close, so it times out early`,
-      brief: `${oldLeaderName} died, it asked for votes in time`
-    }
   const timeout = history.detailAt(address, us - 1)?.timeout
   const length = timeout === undefined ? '' : ` of ${formatDurationUs(timeout.untilUs - timeout.sinceUs)}`
   return {

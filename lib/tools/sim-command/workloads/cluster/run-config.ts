@@ -104,9 +104,6 @@ const isComponentFault = (name: string): boolean => componentFaultKinds.some(kin
 const requestedComponentFaults = (names: readonly string[]): ComponentFaultKind[] =>
   componentFaultKinds.filter(kind => names.includes(kind) || names.includes('kill'))
 
-/** These faults make lease reads unsafe. Runs without them use lease reads, as in production. */
-const clockFaults: ReadonlySet<string> = new Set(['drift', 'jump'])
-
 const kindsMin = 2 // At least this many component faults and this many general faults are enabled.
 /**
  * The fraction of runs that always enable `killWorker`, whose long outages cause taint-based evictions. Other runs may
@@ -197,7 +194,6 @@ function drawConfig(seed: number, options: RunOptions): ClusterRunConfig {
         snapshots: { entriesMax: pick(random, [30, 100, 400]), bytesMax: pick(random, [262_144, 1 << 20]) },
         segmentBytesMax: pick(random, [16_384, 131_072, 1 << 20]),
         raft: { tailEntriesMax: pick(random, [5, 20, 100]) },
-        leaseReads: !enabledFaults.some(fault => clockFaults.has(fault)),
         ...(random() < 0.3 ? { compactEveryMs: 15_000 } : {})
       }
     },

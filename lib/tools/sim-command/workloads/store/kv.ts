@@ -30,8 +30,7 @@ export const kv = defineStoreWorkload({
       alarm: withProbability(random, 0.2, 0.1)
     },
     watcherMix: { narrow: 0.5, slow: 0.5, roaming: 1, fromStart: 0.5 },
-    perSecond: 200,
-    leaseReads: random() < 0.3
+    perSecond: 200
   }),
   requiredEvents: [
     'election',

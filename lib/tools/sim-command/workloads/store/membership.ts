@@ -33,7 +33,6 @@ export const membership = defineStoreWorkload({
     watcherMix: { narrow: 0.5, slow: 0.5, roaming: 1, fromStart: 0.5 },
     perSecond: pick(random, [100, 200]),
     movesEveryMs: pick(random, [100, 300, 800]),
-    leaseReads: random() < 0.3,
     // This value is generated last, so that it does not affect the other values of a seed.
     replaceShare: pick(random, [0, 0, 0.2, 0.7])
   }),

@@ -69,8 +69,6 @@ export interface StoreLoad {
   readonly movesEveryMs?: number
   /** The fraction of membership changes that replace several members at once. The default is 0. */
   readonly replaceShare?: number
-  /** Serves linearizable reads from the leader's lease. That relies on clocks, so clock faults are then disabled. */
-  readonly leaseReads?: boolean
   /**
    * Lower limits for workloads that write little: the log entries between two snapshots, and the entries retained after
    * a snapshot.
@@ -162,10 +160,9 @@ export function generateStoreRunConfig(
   const strandsByDefault = random() < strandShare
   const sync = pick(random, [diskDefaults.syncUs, diskDefaults.syncUs, slowSyncUs])
   const strands = minority > 0 && (options.faults?.includes(strandFault) ?? strandsByDefault)
-  const allowedFaults = (options.faults ?? [...storeFaults, 'loseFiles']).filter(fault => {
-    if (load.leaseReads === true && (fault === 'drift' || fault === 'jump')) return false
-    return !isDiskDamage(fault) || minority > 0
-  })
+  const allowedFaults = (options.faults ?? [...storeFaults, 'loseFiles']).filter(
+    fault => !isDiskDamage(fault) || minority > 0
+  )
   return {
     ...load,
     seed,
@@ -188,7 +185,6 @@ export function generateStoreRunConfig(
     args: {
       clusterId,
       ...withLogLimits(generateStoreArgs(random), load.logLimits),
-      ...(load.leaseReads === true ? { leaseReads: true } : {}),
       ...(load.leases === undefined ? {} : { leaseCheckpointEveryMs: load.leases.checkpointEveryMs })
     },
     strikes: options.strikes,
@@ -198,6 +194,14 @@ export function generateStoreRunConfig(
     ...options.plan
   }
 }
+
+const storeTimings = [
+  { heartbeatIntervalMs: 40, electionTimeoutMs: 200 },
+  { heartbeatIntervalMs: 40, electionTimeoutMs: 200 },
+  { heartbeatIntervalMs: 80, electionTimeoutMs: 400 },
+  { heartbeatIntervalMs: 100, electionTimeoutMs: 500 },
+  { heartbeatIntervalMs: 100, electionTimeoutMs: 1_000 }
+]
 
 /** Generates limits far below the defaults, so that snapshots and log rotation happen within seconds. */
 function generateStoreArgs(random: Random) {
@@ -211,10 +215,10 @@ function generateStoreArgs(random: Random) {
       tailEntriesMax: pick(random, [0, 5, 50, 1000]),
       appendBytesMax: pick(random, [200, 4096, 1 << 20]),
       inflightMessagesMax: pick(random, [1, 4, 256]),
-      // In some runs, short timeouts cause dozens of elections.
-      ...(random() < 0.3 ? { heartbeatTicks: 1, electionTicks: 4, electionJitterTicks: 4, retryTicks: 2 } : {}),
       committedBytesMax: pick(random, [100, 8 << 20])
     },
+    // A run lasts seconds, so only short timeouts give it dozens of elections.
+    ...pick(random, storeTimings),
     ...(random() < 0.3 ? { compactEveryMs: pick(random, [500, 2000]) } : {}),
     // The smaller the disk reserve, the sooner a full disk affects the store.
     roomBytes: pick(random, [8 << 10, 64 << 10, 2 << 20])

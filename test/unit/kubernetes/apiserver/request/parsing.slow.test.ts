@@ -42,7 +42,7 @@ t.test('the store client looks up the current members after all known members ha
     yield* []
     return currentMembers
   }
-  const client = new StoreClient(storeRefs('a', 'b'), context, find)
+  const client = new StoreClient(storeRefs('a', 'b'), context, { find })
   const fail = (): void => client.failOver(client.current)
   fail()
   t.strictSame([client.current, flows.length], ['b', 0], 'the client tries the next member before it starts a lookup')
@@ -67,48 +67,28 @@ t.test('the store client looks up the current members after all known members ha
   t.strictSame([clientWithoutDiscovery.current, flows.length], ['a', 1])
 })
 
-t.test('the store client switches to the leader, unless a recent request to it timed out', async t => {
-  const context = { nowMs: 0, run: () => undefined }
-  const client = new StoreClient(['a', 'b', 'c'] as string[] as StoreRef[], context)
-  const write = (...responses: readonly object[]): readonly unknown[] => {
-    const flow = client.txn({ compares: [], success: [], failure: [] }, 1e6, true) as Generator<
-      { readonly to: string },
-      unknown,
-      unknown
-    >
+t.test('the store client asks the members in turn, and repeats a request at the next one', async t => {
+  const client = new StoreClient(['a', 'b', 'c'] as string[] as StoreRef[], { nowMs: 0, run: () => undefined })
+  const write = (...responses: readonly object[]): string => {
+    const success = [{ type: 'put', key: '/registry/pods/a', value: new Uint8Array(1) }]
+    const flow = client.txn({ compares: [], success, failure: [] }, 1e6, true)
     const contacted: string[] = []
     let step = flow.next()
     for (const response of responses) {
-      contacted.push((step.value as { readonly to: string }).to)
+      contacted.push(step.value.to)
       step = flow.next(response)
     }
-    return [contacted.join(' '), step.done, client.current]
+    return contacted.join(' ')
   }
-  const succeeded = (leader?: string) => ({ ok: true, value: { succeeded: true, revision: 2, results: [], leader } })
-  const failed = (code: string) => ({ ok: false, error: { code, definite: true, detail: '' } })
-  t.strictSame(write(succeeded('c')), ['a', true, 'c'])
-  t.strictSame(write(succeeded()), ['c', true, 'c'])
-  t.strictSame(
-    write(failed('no leader'), succeeded('c')),
-    ['c a', true, 'c'],
-    'the client returns to a member that has since been elected'
-  )
-  t.strictSame(
-    write(failed('down'), succeeded('c')),
-    ['c a', true, 'c'],
-    'the client returns to a leader that has restarted'
-  )
-  t.strictSame(
-    write(failed('timeout'), succeeded('c')),
-    ['c a', true, 'a'],
-    'the client avoids a leader that only other members can reach'
-  )
-  t.strictSame(write(succeeded('elsewhere')), ['a', true, 'a'])
-  context.nowMs = 60_000
-  t.strictSame(write(succeeded('c')), ['a', true, 'c'])
+  const succeeded = { ok: true, value: { succeeded: true, revision: 2, results: [] } }
+  const failed = (code: string, detail = '') => ({ ok: false, error: { code, definite: true, detail } })
+  t.strictSame([write(succeeded), write(succeeded), write(succeeded)], ['a', 'b', 'c'])
+  t.equal(write(failed('down'), succeeded), 'a b')
+  t.equal(write(failed('no leader', 'this member is recovering'), succeeded), 'b c')
+  t.equal(client.current, 'a', 'the watch stays with its member')
 })
 
-t.test('a write that cannot be resent waits for a stalled member as long as etcd would', async t => {
+t.test('a write waits for a stalled member as long as etcd would', async t => {
   const waitMs = (members: string[], isRepeatable: boolean, deadlineMs = 60_000) => {
     const client = new StoreClient(members as StoreRef[], { nowMs: 0, run: () => undefined })
     return (
@@ -119,7 +99,7 @@ t.test('a write that cannot be resent waits for a stalled member as long as etcd
   }
   t.equal(waitMs(['a', 'b', 'c'], false), 7_000)
   t.equal(waitMs(['a', 'b', 'c'], false, 2_000), 2_000, "the request's deadline comes first")
-  t.equal(waitMs(['a', 'b', 'c'], true), 1_000, 'another write goes to the next member sooner')
+  t.equal(waitMs(['a', 'b', 'c'], true), 7_000, 'another write waits as long')
   t.equal(waitMs(['a'], false), 60_000, 'a single member gets all the time')
 })
 

@@ -2,7 +2,6 @@
 
 import t from 'tap'
 import {
-  electionNoteLines,
   FaultReportLines,
   faultReportJson,
   milestoneLines,
@@ -94,17 +93,6 @@ const reportLines = (impact: FaultImpact, activeFaults: string[] = []): string[]
   ...milestoneLines(impact),
   ...verdictLines(impact, activeFaults)
 ]
-
-t.test("the report says that etcd is slower only after an election with the store's own timing", async t => {
-  t.match(electionNoteLines(impactOf(election)).join('\n'), /etcd is slower.*--election-timeout 1000/s)
-  const withEtcdTiming = election.map((record: any) => ({
-    ...record,
-    facts: { ...record.facts, electionTimeoutMs: 1000 }
-  }))
-  t.strictSame(electionNoteLines(impactOf(withEtcdTiming)), [])
-  t.strictSame(electionNoteLines(impactOf(election, faultUs, { ...kill, deed: 'stop' })), [])
-  t.strictSame(electionNoteLines(impactOf([])), [])
-})
 
 t.test(
   'the impact report for a killed leader gives the time to detection, a new leader, the first write and recovery',

@@ -1,6 +1,5 @@
 // Lists the elections vote by vote: the candidate, each member's response with its reason, and the outcome.
 
-import { hasQuickElections } from '../../../../../observability/history/story/index.js'
 import { formatCount } from '../../../../../runtime/std/index.js'
 import { type Ballot, type Campaign, findCampaigns, memberName, type VotingRound } from '../../../views/index.js'
 import type { DashboardState } from '../../dashboard-state.js'
@@ -34,12 +33,6 @@ export function Campaigns({ dashboard }: { readonly dashboard: DashboardState })
             <CampaignCard key={`${campaign.candidate} ${campaign.atUs}`} dashboard={dashboard} campaign={campaign} />
           ))}
         </details>
-      )}
-      {hasQuickElections(dashboard.history, newest.atUs) && (
-        <p class="soft">
-          etcd is slower: it is not told that its leader has died, and waits 1 to 2 s. For its timing, run{' '}
-          <code>kabuki up --election-timeout 1000</code>.
-        </p>
       )}
     </section>
   )
