@@ -14,6 +14,7 @@ import {
 } from './plane.js'
 
 export const configOf = ({ nodes, storeQuotaBytes = 0 }: PlaneOptions) => ({
+  timing: 'kubernetes',
   nodes,
   storeQuotaBytes,
   stores: 3,
