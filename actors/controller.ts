@@ -9,9 +9,9 @@ import type { ApiRef } from '../lib/kubernetes/client/index.js'
 import {
   type ControllerOptions,
   ControllerScope,
-  controllerDefaults,
   createScopeState,
   findController,
+  optionsFor,
   type ScopeState,
   scopeHandlers
 } from '../lib/kubernetes/controllers/index.js'
@@ -37,7 +37,7 @@ export const controller: Actor<ControllerProtocol, ControllerArgs, ScopeState, C
   init(ctx, { name, apiservers, options, manager }) {
     const definition = findController(name)
     assert(definition !== undefined, 'no such controller', { name })
-    const scope = new ControllerScope(ctx, apiservers, { ...controllerDefaults, ...options }, reply =>
+    const scope = new ControllerScope(ctx, apiservers, optionsFor(definition, options), reply =>
       ctx.reply(reply, undefined)
     )
     definition.start(scope)

@@ -4,8 +4,9 @@
 // Each controller has only one instance, so there is no leader election. After a restart, the actor lists its kinds
 // again and reconciles every object.
 
-import type { ApiRef, Resource } from '../lib/kubernetes/client/index.js'
+import { type ApiRef, noRateLimit, type Resource } from '../lib/kubernetes/client/index.js'
 import {
+  type ControllerOptions,
   ControllerScope,
   controllerDefaults,
   createScopeState,
@@ -25,17 +26,19 @@ export interface ReconcilerArgs {
   readonly apiservers: readonly ApiRef[]
   /** The resource that the controller reconciles, followed by the resources that it owns. */
   readonly watched: readonly Resource[]
+  readonly options?: Partial<ControllerOptions> | undefined
 }
 
 export const reconcilerOf = (
   compiled: CompiledModule
 ): Actor<ReconcilerProtocol, ReconcilerArgs, ScopeState, Clock> => ({
   name: 'reconciler',
-  init(ctx, { apiservers, watched }) {
+  init(ctx, { apiservers, watched, options }) {
     const scope = new ControllerScope(
       ctx,
       apiservers,
-      controllerDefaults,
+      // As in controller-runtime, the requests have no rate limit.
+      { ...controllerDefaults, ...options, kubeApiQps: noRateLimit.qps },
       reply => ctx.reply(reply, undefined),
       machineOf(ctx.self)
     )

@@ -6,7 +6,14 @@
 // lib/kubernetes/scheduler: scheduler.ts makes the decisions, and loop/scheduling-loop.ts executes them.
 
 import { socketsPort } from '../lib/io/sockets/index.js'
-import { ApiClient, type ApiRef, type CandidateProtocol, LeaderElector } from '../lib/kubernetes/client/index.js'
+import {
+  ApiClient,
+  type ApiRef,
+  type CandidateProtocol,
+  type ClientTiming,
+  Holds,
+  LeaderElector
+} from '../lib/kubernetes/client/index.js'
 import { type GateConfig, gatesOf } from '../lib/kubernetes/feature-gates/index.js'
 import { type CandidateStart, candidateOf } from '../lib/kubernetes/names/index.js'
 import {
@@ -28,6 +35,7 @@ import type { GracefullyStoppable } from './supervisor.js'
 export interface SchedulerArgs extends CandidateStart {
   readonly apiservers: readonly ApiRef[]
   readonly gates?: GateConfig
+  readonly client?: Partial<ClientTiming> | undefined
   /** A valid KubeSchedulerConfiguration as plain data. The default has one profile with all plugins. */
   readonly configuration?: unknown
   /** The user's plugins. The plugin at index N runs in the actor `scheduler-plugin-N` of this machine. */
@@ -49,6 +57,8 @@ interface SchedulerState {
   readonly informers: SchedulerInformers
 }
 
+const rateLimitDefault = { qps: 50, burst: 100 }
+
 export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, SchedulingTimer> = {
   name: 'scheduler',
   ports: [socketsPort],
@@ -60,6 +70,8 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
       apiservers: args.apiservers,
       fieldManager: 'kube-scheduler',
       startsFromCache,
+      timing: { ...rateLimitDefault, ...args.client, ...settings.rateLimit },
+      throttling: { requests: new Holds(ctx, 'scheduler', 'requests') },
       keepsConnection: true
     })
     const hasExtenders = (pod: PodInfo): boolean => extenders.some(extender => extender.isInterested(pod))
@@ -85,7 +97,7 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
         ...(awaitedHolder !== '' && { waitsFor: awaitedHolder })
       })
     }
-    const elector: LeaderElector = new LeaderElector(ctx, client, {
+    const elector: LeaderElector = new LeaderElector(ctx, client.withOwnRateLimit(), {
       name: 'kube-scheduler',
       ...settings.election,
       ...args.election,

@@ -28,6 +28,15 @@ export const integerParser = (min: number, max: number) => (text: string) => {
   return value
 }
 
+export const decimalParser = (min: number, max: number) => (text: string) => {
+  const value = text.trim() === '' ? Number.NaN : Number(text)
+  if (!(value >= min && value <= max)) throw new InvalidArgumentError(`a number from ${min} to ${max}`)
+  return value
+}
+
+/** Turns `kubeApiQps` into `--kube-api-qps`. */
+export const flagOfOption = (name: string): string => `--${name.replace(/[A-Z]/g, '-$&').toLowerCase()}`
+
 export const parseTimeScale = (text: string): number => {
   const value = Number(text)
   if (!(value > 0 && value <= 60)) throw new InvalidArgumentError('a number above 0 and up to 60')

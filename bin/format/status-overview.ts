@@ -32,6 +32,8 @@ const indent = '  '
 const mib = 1 << 20
 const remappedPortsMax = 6 // `--all` shows more.
 
+export const quickTimingText = 'quick: no rate limits, and shorter waits than Kubernetes has'
+
 export function renderOverview(status: ClusterStatusReport, width = 80, dataDir = dataDirDefault): string {
   const { id, pid, memory, api, etcd, keptIn, kubeconfig, clusterTime, timeScale } = status
   const problems = problemLines(status.problems, width - labelWidth, dataDir)
@@ -42,6 +44,7 @@ export function renderOverview(status: ClusterStatusReport, width = 80, dataDir 
       [id, `up ${formatDuration(status.clusterUptimeMs)}`, `pid ${pid}`, `${Math.round(memory.rssBytes / mib)} MiB`]
     ],
     ['kubernetes', [status.kubernetesVersion]],
+    ['timing', status.timing === 'quick' ? [quickTimingText] : []],
     ['api', status.advertised === undefined ? [api] : [api, status.advertised]],
     // The endpoints stay on one line, so that the user can copy them.
     ['etcd', etcd.length === 0 ? [] : [etcd.join(',')]],

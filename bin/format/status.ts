@@ -5,7 +5,7 @@ import type { ActorLine, ClusterStatusReport } from '../../lib/kubernetes/health
 import { formatDuration, formatUnlessUnknown, toPrintableLine } from '../../lib/runtime/std/index.js'
 import { renderExternalNodes } from './external-nodes.js'
 import { leadersByComponent } from './leaders.js'
-import { formatMembers } from './status-overview.js'
+import { formatMembers, quickTimingText } from './status-overview.js'
 import { formatTable } from './table.js'
 
 const dedicatedColumns = new Set(['address', 'actor', 'thread', 'state', 'restarts', 'mailbox', 'turns', 'busyMs'])
@@ -17,6 +17,7 @@ export function renderStatus(status: ClusterStatusReport): string {
     [
       `cluster      ${status.id}   pid ${status.pid}   up ${formatDuration(status.clusterUptimeMs)}   ${Math.round(status.memory.rssBytes / mib)} MiB`,
       `kubernetes   ${status.kubernetesVersion}`,
+      ...(status.timing === 'quick' ? [`timing       ${quickTimingText}`] : []),
       `api          ${status.api}${status.advertised === undefined ? '' : `   ${status.advertised}`}`,
       ...(status.etcd.length === 0 ? [] : [`etcd         ${status.etcd.join(',')}`]),
       ...(status.keptIn === '' ? [] : [`stored in    ${status.keptIn}`]),

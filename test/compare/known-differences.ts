@@ -213,11 +213,6 @@ export const knownDifferences: readonly KnownDifference[] = [
     rationale: 'upstream names its internal Go type; kabuki names the kind'
   },
   {
-    pattern: /conditions\[NamespaceContentRemaining\]\.\w+: "(False|ContentRemoved|All content)/,
-    rationale:
-      'while pods remain in a namespace that is deleted, upstream says that all content is removed; kabuki says what remains'
-  },
-  {
     pattern:
       /^answer: "500 (resourceVersion: Invalid value|couldn't get version\/kind|invalid resource name).* \| "40[03] /,
     rationale: "kabuki returns a 4xx status for a client error; upstream's 500 would make clients retry"

@@ -155,6 +155,7 @@ const workloadFields = {
 }
 
 function clusterOptionSchema({ type }) {
+  if (type.isFractional) return { type: 'number', minimum: type.min, maximum: type.max }
   if (typeof type === 'object') return 'min' in type ? integer(type.min, type.max) : { enum: type }
   const types = {
     flag: 'boolean',

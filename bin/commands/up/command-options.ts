@@ -2,6 +2,7 @@
 
 import { type Command, Option } from 'commander'
 import { isInnerProcess } from '../../../lib/hosts/threads/namespaces/index.js'
+import { type ManagerFlag, managerFlags } from '../../../lib/kubernetes/manager-flags/index.js'
 import {
   electionTimeoutRangeMs,
   heartbeatIntervalRangeMs,
@@ -10,7 +11,9 @@ import {
 } from '../../../lib/kubernetes/topology/index.js'
 import {
   dataDirOption,
+  decimalParser,
   durationParser,
+  flagOfOption,
   integerParser,
   kubernetesVersionOption,
   outputOption,
@@ -62,6 +65,7 @@ export function addOptions(up: Command): void {
     addClusterOptions,
     addContainerOptions,
     addComponentOptions,
+    addManagerOptions,
     addStoreOptions,
     addAccessOptions,
     addFeatureOptions,
@@ -221,6 +225,14 @@ function addComponentOptions(up: Command): void {
       'the address range for Services: IPv4, IPv6 or both; default: loopback addresses',
       parseServiceRange
     )
+}
+
+function addManagerOptions(up: Command): void {
+  up.optionsGroup('Controller manager:')
+  for (const [name, flag] of Object.entries<ManagerFlag>(managerFlags)) {
+    const parser = flag.isFractional ? decimalParser : integerParser
+    up.option(`${flagOfOption(name)} <n>`, `${flag.description}; default: ${flag.default}`, parser(flag.min, flag.max))
+  }
 }
 
 function addStoreOptions(up: Command): void {

@@ -5,8 +5,10 @@ import * as path from 'node:path'
 import { cacheBytesMaxOf } from '../../../lib/containers/image-store/index.js'
 import { type ClusterOptions, checkMounts, versionToStart } from '../../../lib/hosts/threads/index.js'
 import type { BooleanSettings, KubernetesVersion } from '../../../lib/kubernetes/feature-gates/index.js'
+import { type GivenManagerFlags, pickManagerFlags } from '../../../lib/kubernetes/manager-flags/index.js'
 import type { ProxyMode } from '../../../lib/kubernetes/proxy/index.js'
 import { nodesMax, type TimingName } from '../../../lib/kubernetes/topology/index.js'
+import { flagOfOption } from '../../arguments.js'
 import { readApiserverSettings } from '../../settings/apiserver-security-settings.js'
 import { settingFlags } from '../../settings/shared-apiserver-flags.js'
 import { readTokenFile } from '../../settings/token-file.js'
@@ -17,7 +19,7 @@ import { parseModuleImages } from './parse-image-flag.js'
 
 const standInNodesMax = nodesMax['stand-in']
 
-export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions {
+export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions, GivenManagerFlags {
   readonly timing: TimingName
   readonly nodes: number
   readonly zones?: readonly string[]
@@ -99,12 +101,15 @@ function rejectIneffectiveOptions({
   schedulerPlugin,
   controllerManagers,
   controllers,
-  zones
+  zones,
+  ...others
 }: UpOptions): void {
+  const [managerFlag] = Object.keys(pickManagerFlags(others)).map(flagOfOption)
   const ineffective = [
     [schedulers === 0 && schedulerConfig, '--scheduler-config', '--schedulers'],
     [schedulers === 0 && schedulerPlugin, '--scheduler-plugin', '--schedulers'],
     [controllerManagers === 0 && controllers !== undefined, '--controllers', '--controller-managers'],
+    [controllerManagers === 0 && managerFlag, managerFlag, '--controller-managers'],
     [controllerManagers === 0 && zones, '--zones', '--controller-managers']
   ].find(([isGiven]) => isGiven)
   if (ineffective !== undefined)
@@ -152,6 +157,7 @@ const basicOptionsOf = (options: UpOptions): ClusterOptions => ({
   controllerThreads: options.controllerThreads,
   ...(options.enableAdmissionPlugins === undefined ? {} : { admissionPlugins: [options.enableAdmissionPlugins] }),
   controllerManagers: options.controllerManagers,
+  ...pickManagerFlags(options),
   schedulers: options.schedulers,
   port: options.port,
   ...(options.pagePort === undefined ? {} : { pagePort: options.pagePort }),

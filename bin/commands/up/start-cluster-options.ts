@@ -8,6 +8,7 @@ import { parseQuantity } from '../../../lib/kubernetes/object/index.js'
 import { type ClusterConfig, defaultClusterConfig } from '../../../lib/kubernetes/topology/index.js'
 import { getOwn } from '../../../lib/runtime/std/index.js'
 import type { StartOptions } from '../../../lib/testing/index.js'
+import { flagOfOption } from '../../arguments.js'
 import { formatUsageError } from '../../output.js'
 import { addOptions } from './command-options.js'
 import { clusterOptionsOf, type UpOptions } from './flags-to-cluster-options.js'
@@ -107,8 +108,7 @@ function parse(args: readonly string[]): UpOptions {
   return { ...command.opts<UpOptions>(), ephemeral: command.getOptionValueSource('dataDir') === 'default' }
 }
 
-const flagNameOf = (option: string): string =>
-  `--${getOwn(flagOf, option) ?? option.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`
+const flagNameOf = (option: string): string => flagOfOption(getOwn(flagOf, option) ?? option)
 
 /** Returns the one of `flags` that overrides this option, if there is one. */
 export function findOverridingFlag(option: string, flags: readonly string[]): string | undefined {

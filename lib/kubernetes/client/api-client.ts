@@ -17,7 +17,6 @@ import {
   type Outcome,
   openWithKeepAlive,
   type Source,
-  sleep,
   unattributed
 } from '../../runtime/actor/index.js'
 import { escapeForYaml } from '../../runtime/std/index.js'
@@ -36,9 +35,10 @@ import {
 import type { ApiRef, ApiRequest, ApiResponse, MetadataOnlyMode } from './api-protocol.js'
 import { BackOff } from './back-off.js'
 import { causesOfFailure } from './failed-requests.js'
+import { RateLimiter, type ThrottlingObserver } from './rate-limiter.js'
 import { formatQuery, type ObjectName, type Query, type Resource, resourcePath, resources } from './resource.js'
 import { type ApiError, type ApiResult, failed, isStatus, ok, statusError, transportError } from './result.js'
-import { noRateLimit, type RateLimit, TokenBucket } from './token-bucket.js'
+import { noRateLimit, type RateLimit } from './token-bucket.js'
 import type { WriteTracker } from './unobserved-write-tracker.js'
 
 /** The subset of the actor context that the client library needs. */
@@ -52,6 +52,14 @@ type HistoryMembers = 'attribution' | 'keepsHistory' | 'record' | 'recordDecisio
 export interface ClientTiming extends RateLimit {
   /** The longest wait of an informer after a failure, before its jitter. */
   readonly informerBackOffMsMax: number
+  /** How many writes a component starts at once. Upstream leaves that to the rate limit. */
+  readonly writesInFlightMax: number
+}
+
+const timingDefaults: ClientTiming = {
+  ...noRateLimit,
+  informerBackOffMsMax: 30_000,
+  writesInFlightMax: Number.POSITIVE_INFINITY
 }
 
 /** These options apply to all informers that use a client. */
@@ -63,8 +71,6 @@ export interface SharedInformerOptions {
   readonly startsFromCache?: boolean
   /** Retries within a second or two. It is for tools that observe the cluster, and are not part of it. */
   readonly skipsBackOff?: boolean
-  /** Without a rate, requests are not limited. Watches never are, as in client-go. */
-  readonly timing?: Partial<ClientTiming> | undefined
 }
 
 export interface ApiClientOptions extends SharedInformerOptions {
@@ -72,6 +78,9 @@ export interface ApiClientOptions extends SharedInformerOptions {
   readonly fieldManager?: string // The manager that owns the written fields. The server has a default.
   readonly timeoutMs?: number // Covers the whole call, including retries. By default, there is none.
   readonly attemptTimeoutMs?: number
+  /** Without a rate, requests are not limited. Watches never are, as in client-go. */
+  readonly timing?: Partial<ClientTiming> | undefined
+  readonly throttling?: ThrottlingObserver | undefined
   /**
    * Stays with an API server that has stopped responding until `connectionTimeoutMs` has passed, as client-go keeps its
    * HTTP/2 connection. A leader therefore loses its Lease if its server freezes.
@@ -99,7 +108,7 @@ interface RequestOptions extends GetOptions, Pick<WriteOptions, 'responseFields'
   readonly discardsBody?: true
 }
 
-export interface ListOptions extends CallOptions {
+export interface ListOptions extends CallOptions, Pick<GetOptions, 'failsFast'> {
   readonly namespace?: string | undefined
   readonly labelSelector?: string | undefined
   readonly fieldSelector?: string | undefined
@@ -169,6 +178,9 @@ const retryLimits = { baseMs: 5, maxMs: 100 }
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
+/** The object that a request is about. */
+type Subject = readonly [Resource, ObjectName]
+
 interface Connection {
   serverIndex: number
   readonly lastContactMs: Map<ApiRef, number>
@@ -180,20 +192,24 @@ export class ApiClient {
   readonly #ctx: ClientContext
   readonly #options: ApiClientOptions
   readonly #keepAlive: KeepAlive
-  readonly #bucket: TokenBucket
+  readonly timing: ClientTiming
+  readonly rateLimiter: RateLimiter
+  #unnamedCount = 0
   #connection: Connection = { serverIndex: 0, lastContactMs: new Map(), probes: new Map() }
 
   constructor(ctx: ClientContext, options: ApiClientOptions) {
     this.#ctx = ctx
     this.#options = options
-    this.#bucket = new TokenBucket({ ...noRateLimit, ...options.timing })
+    this.timing = { ...timingDefaults, ...options.timing }
+    this.rateLimiter = new RateLimiter(ctx, this.timing, options.throttling)
     const failsOver = options.apiservers.length > 1 && options.keepsConnection !== true
     this.#keepAlive = { pingIntervalMs, silenceMsMax: failsOver ? failoverTimeoutMs : connectionTimeoutMs }
   }
 
   /** Returns a client with a rate limit of its own, by default an equal one. Both use the same connection. */
-  withOwnRateLimit(limit: RateLimit = this.#bucket.limit): ApiClient {
-    const client = new ApiClient(this.#ctx, { ...this.#options, timing: { ...this.#options.timing, ...limit } })
+  withOwnRateLimit(limit: RateLimit = this.timing): ApiClient {
+    const timing = { ...this.timing, qps: limit.qps, burst: limit.burst }
+    const client = new ApiClient(this.#ctx, { ...this.#options, timing })
     client.#connection = this.#connection
     return client
   }
@@ -252,11 +268,11 @@ export class ApiClient {
   }
 
   get<T extends ApiObject>(resource: Resource<T>, target: ObjectName, options: GetOptions = {}): Flow<ApiResult<T>> {
-    return this.call('GET', resourcePath(resource, target, options.subresource), undefined, options)
+    return this.call('GET', resourcePath(resource, target, options.subresource), undefined, options, [resource, target])
   }
 
   list<T extends ApiObject>(resource: Resource<T>, options: ListOptions = {}): Flow<ApiResult<ApiList<T>>> {
-    const { namespace, timeoutMs: _, heads: _heads, light: _light, ...query } = options
+    const { namespace, timeoutMs: _, heads: _heads, light: _light, failsFast: _failsFast, ...query } = options
     return this.call('GET', resourcePath(resource, { namespace }) + formatQuery(query), undefined, options)
   }
 
@@ -269,7 +285,8 @@ export class ApiClient {
     const { namespace, name } = object.metadata
     const target = options.subresource === undefined ? { namespace } : { namespace, name }
     const path = resourcePath(resource, target, options.subresource) + this.#writeQuery(options)
-    return this.#recordWrite(resource, {}, options, this.call('POST', path, withTypeMeta(resource, object), options))
+    const call = this.call<T>('POST', path, withTypeMeta(resource, object), options, [resource, object.metadata])
+    return this.#recordWrite(resource, {}, options, call)
   }
 
   /** Creates an object without parsing the created object in the response. */
@@ -285,7 +302,8 @@ export class ApiClient {
   ): Flow<ApiResult<T>> {
     const path = resourcePath(resource, object.metadata, options.subresource) + this.#writeQuery(options)
     const body = options.subresource === 'scale' ? object : withTypeMeta(resource, object)
-    return this.#recordWrite(resource, object.metadata, options, this.call('PUT', path, body, options))
+    const call = this.call<T>('PUT', path, body, options, [resource, object.metadata])
+    return this.#recordWrite(resource, object.metadata, options, call)
   }
 
   updateStatus<T extends ApiObject>(
@@ -309,7 +327,7 @@ export class ApiClient {
       resource,
       target,
       options,
-      this.call('PATCH', path, patch, { contentType: patchTypes[type], ...options })
+      this.call('PATCH', path, patch, { contentType: patchTypes[type], ...options }, [resource, target])
     )
   }
 
@@ -323,7 +341,7 @@ export class ApiClient {
     deletion: DeleteOptions = {},
     options: CallOptions = {}
   ): Flow<ApiResult<ApiObject | undefined>> {
-    const result = yield* this.#delete(resourcePath(resource, target), deletion, options)
+    const result = yield* this.#delete(resourcePath(resource, target), deletion, options, [resource, target])
     if (result.ok && (deletion.dryRun ?? []).length === 0) this.#recordRemoval(resource, target, 'deleted')
     else if (isMissing(result, resource, target)) this.#recordRemoval(resource, target, 'missing')
     return result
@@ -352,7 +370,8 @@ export class ApiClient {
       metadata: { namespace, name, uid },
       target: { kind: 'Node', name: nodeName }
     }
-    return this.call('POST', resourcePath(resources.pods, target, 'binding'), body, { discardsBody: true })
+    const path = resourcePath(resources.pods, target, 'binding')
+    return this.call('POST', path, body, { discardsBody: true }, [resources.pods, target])
   }
 
   evict(target: ObjectName, { deleteOptions }: Eviction = {}, options: CallOptions = {}): Flow<ApiResult<Json>> {
@@ -366,7 +385,8 @@ export class ApiClient {
     method: ApiRequest['method'],
     path: string,
     body?: unknown,
-    options: RequestOptions = {}
+    options: RequestOptions = {},
+    subject?: Subject
   ): Flow<ApiResult<V>> {
     const { contentType, heads = false, light = false } = options
     const why = method === 'GET' || !this.#ctx.keepsHistory ? unattributed : this.#ctx.attribution
@@ -379,7 +399,9 @@ export class ApiClient {
       ...(why === unattributed ? {} : { why }),
       ...(body === undefined ? {} : { body: encoder.encode(serializeBody(body, contentType)) })
     }
-    yield* this.#waitForToken() // As in client-go, this wait does not count toward the timeout.
+    // As in client-go, this wait does not count toward the timeout.
+    const delayMs = this.rateLimiter.reserve()
+    if (delayMs > 0) yield* this.rateLimiter.wait(delayMs, subject && this.#objectOf(subject))
     const result = yield* this.#sendWithRetries(request, options.timeoutMs ?? this.#options.timeoutMs, options)
     return result as ApiResult<V>
   }
@@ -427,9 +449,10 @@ export class ApiClient {
     return failed(error)
   }
 
-  *#waitForToken(): Flow<void> {
-    const delayMs = this.#bucket.reserve(this.#ctx.nowMs)
-    if (delayMs > 0) yield* sleep('monotonic', delayMs)
+  /** An object whose name is yet to be generated gets a number instead, so that it counts among those that wait. */
+  #objectOf([resource, { namespace = '', name }]: Subject): ApiObject {
+    const metadata = { namespace, name: name ?? `#${++this.#unnamedCount}` }
+    return { apiVersion: apiVersionOf(resource), kind: resource.kind, metadata }
   }
 
   *#recordWrite<T extends ApiObject>(
@@ -526,9 +549,14 @@ export class ApiClient {
     return attempts % this.#options.apiservers.length === 0 ? backOff.nextMs() : 0
   }
 
-  *#delete(path: string, deletion: DeleteOptions, options: CallOptions): Flow<ApiResult<ApiObject | undefined>> {
+  *#delete(
+    path: string,
+    deletion: DeleteOptions,
+    options: CallOptions,
+    subject?: Subject
+  ): Flow<ApiResult<ApiObject | undefined>> {
     const body = { apiVersion: 'v1', kind: 'DeleteOptions', ...deletion }
-    const result: ApiResult<unknown> = yield* this.call('DELETE', path, body, options)
+    const result: ApiResult<unknown> = yield* this.call('DELETE', path, body, options, subject)
     if (!result.ok) return result
     return ok(isStatus(result.value) ? undefined : (result.value as ApiObject))
   }

@@ -20,8 +20,8 @@ export class BackOff {
     this.#random = random
   }
 
-  nextMs(maxMs = this.#limits.maxMs): number {
-    const { baseMs } = this.#limits
+  nextMs(): number {
+    const { baseMs, maxMs } = this.#limits
     const delayMs = Math.min(maxMs, baseMs * 2 ** Math.min(this.#failures++, 30))
     return delayMs * (1 + this.#random())
   }

@@ -1,9 +1,7 @@
 // Records the actions of a component as core v1 Events. Recording is best effort: it never blocks the caller and never
 // fails.
 //
-// The events of one object are sent in order. Those of different objects are sent concurrently, because sixteen
-// concurrent requests wake no more threads than one request does. While the API stalls, they wait behind one request as
-// in client-go, so that a timeout loses only that one.
+// As in client-go, the events are sent one at a time and in order.
 //
 // Events are correlated much as in client-go:
 // - A repeated event increments the `count` of the first one with a patch.
@@ -33,15 +31,11 @@ const similarWindowMs = 600_000
 const burstEvents = 25
 const refillMs = 300_000 // The time in which the rate limiter regains one token.
 const cacheEntriesMax = 4096 // The size limit of each cache. The oldest key is evicted, as in upstream's LRU cache.
-// A component's real work takes priority over its events, so events queue up during a burst.
-const queuedEventsMax = 4_000
+const queuedEventsMax = 1_000
 const messageBytesMax = 1024
 // client-go makes 12 attempts, 10 s apart. Here the client's own attempts to reconnect take up that time.
 const sendAttemptsMax = 12
 const sendMsMax = 110_000
-const concurrentSendsMax = 16 // The maximum number of objects that have an event in flight.
-/** No more requests are started when none has succeeded for this long. */
-const stallMs = 1_000
 
 interface QueuedEvent {
   readonly event: Event
@@ -62,12 +56,8 @@ export class EventRecorder {
   readonly #recorded = new Map<string, RecordedEvent>()
   readonly #similar = new Map<string, { readonly messages: Set<string>; lastMs: number }>()
   readonly #buckets = new Map<string, { tokens: number; lastMs: number }>()
-  /** The queued events by involved object. An entry remains while its last event is in flight. */
-  readonly #queues = new Map<string, QueuedEvent[]>()
-  readonly #readyKeys: string[] = [] // Keys of `#queues` that no flow is sending yet.
-  #queuedCount = 0
-  #senderCount = 0
-  #progressMs = 0 // When the first sender started, or a write last succeeded.
+  readonly #queue: QueuedEvent[] = []
+  #isSending = false
   #nameCounter: number
   /** The number of events that were dropped because of a limit or a failed request. */
   dropped = 0
@@ -92,12 +82,12 @@ export class EventRecorder {
   ): void {
     const regarding = referenceOf(object)
     const objectKey = `${regarding.kind}/${regarding.namespace ?? ''}/${regarding.name}/${regarding.uid ?? ''}`
-    if (!this.#takeToken(`${objectKey}/${type}`) || this.#queuedCount >= queuedEventsMax) {
+    if (!this.#takeToken(`${objectKey}/${type}`) || this.#queue.length >= queuedEventsMax) {
       this.dropped++
       return
     }
     const now = formatTime(atMs)
-    this.#enqueue(objectKey, {
+    this.#enqueue({
       apiVersion: 'v1',
       kind: 'Event',
       metadata: { namespace: regarding.namespace ?? 'default', name: this.#nameOf(regarding, atMs) },
@@ -113,41 +103,20 @@ export class EventRecorder {
     })
   }
 
-  #enqueue(objectKey: string, event: Event): void {
-    const queue = this.#queues.get(objectKey)
-    const queued = { event, attribution: this.#ctx.attribution }
-    if (queue === undefined) {
-      this.#queues.set(objectKey, [queued])
-      this.#readyKeys.push(objectKey)
-    } else queue.push(queued)
-    this.#queuedCount++
-    if (this.#senderCount === 0) this.#progressMs = this.#ctx.nowMs
-    const mayStart = this.#senderCount < concurrentSendsMax && !this.#isStalled
-    if (this.#readyKeys.length > 0 && mayStart) this.#ctx.run(this.#drainQueues())
+  #enqueue(event: Event): void {
+    this.#queue.push({ event, attribution: this.#ctx.attribution })
+    if (!this.#isSending) this.#ctx.run(this.#drainQueue())
   }
 
-  get #isStalled(): boolean {
-    return this.#ctx.nowMs - this.#progressMs > stallMs
-  }
-
-  *#drainQueues(): Flow<void> {
-    let objectKey: string | undefined
-    this.#senderCount++
+  *#drainQueue(): Flow<void> {
+    this.#isSending = true
     try {
-      for (objectKey = this.#readyKeys.shift(); objectKey !== undefined; objectKey = this.#readyKeys.shift()) {
-        const events = this.#queues.get(objectKey) as QueuedEvent[]
-        for (let queued = events.shift(); queued !== undefined; queued = events.shift()) {
-          this.#queuedCount--
-          this.#ctx.attribution = queued.attribution
-          yield* this.#writeEvent(queued.event)
-          if (this.#senderCount > 1 && this.#isStalled) return
-        }
-        this.#queues.delete(objectKey)
+      for (let queued = this.#queue.shift(); queued !== undefined; queued = this.#queue.shift()) {
+        this.#ctx.attribution = queued.attribution
+        yield* this.#writeEvent(queued.event)
       }
     } finally {
-      this.#senderCount--
-      // If a key is still set, this flow was cancelled or has stepped back, and the next flow resumes with that object.
-      if (objectKey !== undefined) this.#readyKeys.unshift(objectKey)
+      this.#isSending = false
     }
   }
 
@@ -184,7 +153,6 @@ export class EventRecorder {
     const deadlineMs = this.#ctx.nowMs + sendMsMax
     for (let attempts = 1; ; attempts++) {
       const result = yield* write()
-      if (result.ok) this.#progressMs = this.#ctx.nowMs
       const hasResponded = result.ok || result.error.code !== 0
       if (hasResponded || attempts >= sendAttemptsMax || this.#ctx.nowMs >= deadlineMs) return result
     }

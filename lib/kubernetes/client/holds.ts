@@ -29,13 +29,19 @@ const faultIdOf = (cause: Cause): string => (typeof cause === 'object' && cause.
 export class Holds {
   readonly #ctx: ClientContext
   readonly #holder: string
+  readonly #line: Pick<HoldEntry, 'line'>
   /** For each held object, what was published, and a summary to compare it by. */
   readonly #published = new Map<string, { readonly summary: string; readonly entry: HoldEntry }>()
 
-  /** The holds of an earlier instance with the same `holder` end. Replicas of a component must use the same name. */
-  constructor(ctx: ClientContext, holder: string) {
+  /**
+   * The holds of an earlier instance with the same `holder` end. Replicas of a component must use the same name. The
+   * holds of a `line` stand beside the holder's others.
+   */
+  constructor(ctx: ClientContext, holder: string, line?: HoldEntry['line']) {
     this.#ctx = ctx
     this.#holder = holder
+    this.#line = line === undefined ? {} : { line }
+    if (line !== undefined) return
     this.#recordEnd('')
     // A hold can last longer than its entry stays in the record.
     ctx.onInspect((report, object) => {
@@ -60,7 +66,8 @@ export class Holds {
       text,
       author: hold.author,
       causes: hold.causes,
-      waitsFor
+      waitsFor,
+      ...this.#line
     }
     this.#published.set(name, { summary, entry })
     this.#ctx.record(entry)
@@ -72,6 +79,6 @@ export class Holds {
   }
 
   #recordEnd(object: string): void {
-    this.#ctx.record({ type: 'hold', holder: this.#holder, object, text: '' })
+    this.#ctx.record({ type: 'hold', holder: this.#holder, object, text: '', ...this.#line })
   }
 }

@@ -24,6 +24,7 @@ export {
 } from './kubelet-protocol.js'
 export { type CandidateProtocol, type ElectionTiming, LeaderElector } from './leader-elector.js'
 export { forEachPage } from './pager.js'
+export type { ThrottlingObserver } from './rate-limiter.js'
 export { formatQuery, groupResource, type ObjectName, type Resource, resourcePath, resources } from './resource.js'
 export {
   type ApiError,
@@ -41,4 +42,4 @@ export {
 export { noRateLimit, type RateLimit, TokenBucket } from './token-bucket.js'
 export { WriteTracker } from './unobserved-write-tracker.js'
 export { decodeWatchEvents, type WatchEvent } from './watch-decoder.js'
-export { type QueueObserver, type QueueOptions, WorkQueue } from './work-queue.js'
+export { type QueueObserver, type QueueOptions, retryLimitDefault, WorkQueue } from './work-queue.js'

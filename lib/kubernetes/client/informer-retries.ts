@@ -8,20 +8,14 @@ import type { ApiClient, ClientContext } from './api-client.js'
 import { BackOff } from './back-off.js'
 import type { ApiError } from './result.js'
 
-const limits = { baseMs: 800, maxMs: 30_000 }
+const backOffBaseMs = 800
 const resetAfterMs = 120_000
-/**
- * The limit for failures that an outage causes, where client-go also goes up to 30 s. Recovery takes two waits, for the
- * watch and for the list, and both must fit into the 30 s for which a test waits by default.
- */
-const outageBackOffMsMax = 5_000
 /** The status codes that a server does not send merely because something is down or restarting. */
 const lastingCodes: readonly number[] = [400, 401, 403, 500]
 const retryAfterAttemptsMax = 10 // How many times in a row a Retry-After is obeyed, as in client-go.
-const quickLimits = { baseMs: 10, maxMs: 1_000 }
+const quickLimits = { baseMs: 5, maxMs: 100 }
 
-export const isCausedByOutage = (error: ApiError | undefined): boolean =>
-  error === undefined || !lastingCodes.includes(error.code)
+export const isCausedByOutage = (error: ApiError): boolean => !lastingCodes.includes(error.code)
 
 export class InformerRetries {
   readonly #ctx: ClientContext
@@ -35,7 +29,7 @@ export class InformerRetries {
   constructor(ctx: ClientContext, client: ApiClient) {
     this.#ctx = ctx
     this.#client = client
-    this.#backOff = new BackOff(limits, ctx.random)
+    this.#backOff = new BackOff({ baseMs: backOffBaseMs, maxMs: client.timing.informerBackOffMsMax }, ctx.random)
     this.#quickBackOff = new BackOff(quickLimits, ctx.random)
   }
 
@@ -51,12 +45,12 @@ export class InformerRetries {
     yield* sleep('monotonic', this.#quickBackOff.nextMs())
   }
 
-  *wait(error: ApiError | undefined): Flow<void> {
+  *wait(): Flow<void> {
     if (this.#client.informerOptions.skipsBackOff === true) return yield* this.waitBriefly()
     const { clusterMs } = this.#ctx
     if (clusterMs - this.#lastBackOffMs > resetAfterMs) this.#backOff.reset()
     this.#lastBackOffMs = clusterMs
-    yield* sleepBeforeRetry(this.#backOff.nextMs(isCausedByOutage(error) ? outageBackOffMsMax : limits.maxMs))
+    yield* sleepBeforeRetry(this.#backOff.nextMs())
   }
 
   /**
@@ -69,8 +63,8 @@ export class InformerRetries {
     this.#failedServers = 0
     const retryAfterMs = (error?.status.details?.retryAfterSeconds ?? 0) * 1000
     if (retryAfterMs > 0 && this.#retryAfterAttempts++ < retryAfterAttemptsMax)
-      return yield* sleepBeforeRetry(Math.min(retryAfterMs, 2 * outageBackOffMsMax))
+      return yield* sleepBeforeRetry(Math.min(retryAfterMs, 2 * this.#client.timing.informerBackOffMsMax))
     this.#retryAfterAttempts = 0
-    yield* this.wait(error)
+    yield* this.wait()
   }
 }

@@ -101,6 +101,8 @@ interface WatchEnd {
 /** As in client-go, a watch without events has failed if it ends sooner than this. */
 const watchMsMin = 1_000
 const listTimeoutMs = 60_000
+/** When a whole cluster starts, the components are up before the API server. For this long, they do not back off. */
+const startupMs = 10_000
 /** As in client-go, a watch lasts 5 to 10 minutes, so that watches are periodically rebalanced across API servers. */
 const watchSecondsMin = 300
 // If a watch receives nothing for this long, the informer checks whether the API server is still alive.
@@ -230,11 +232,12 @@ export class Informer<T extends ApiObject> {
   *#listAndWatch(): Flow<void> {
     this.#ctx.attribution = unattributed
     const retries = new InformerRetries(this.#ctx, this.#client)
+    const startedMs = this.#ctx.nowMs
     for (;;) {
       const listError = this.#needsList ? yield* this.#list() : undefined
       if (listError !== undefined) {
-        // When a whole cluster starts, the components are up before the API server, and must not lose time on that.
-        yield* !this.#listed && isCausedByOutage(listError) ? retries.waitBriefly() : retries.wait(listError)
+        const isStarting = !this.#listed && this.#ctx.nowMs - startedMs < startupMs
+        yield* isStarting && isCausedByOutage(listError) ? retries.waitBriefly() : retries.wait()
         continue
       }
       const { apiserver } = this.#client
@@ -242,7 +245,7 @@ export class Informer<T extends ApiObject> {
       this.#needsList = next === 'relist' || next === 'fillGap'
       if (next === 'resume') retries.recordProgress()
       else if (next === 'retry') yield* retries.waitToWatch(error, this.#client.apiserver !== apiserver)
-      else if (next === 'relist') yield* retries.wait(error)
+      else if (next === 'relist') yield* retries.wait()
       else yield* retries.waitBriefly()
     }
   }
@@ -298,6 +301,7 @@ export class Informer<T extends ApiObject> {
         limit,
         continue: continueToken,
         timeoutMs: listTimeoutMs,
+        failsFast: true,
         heads,
         light: true
       }

@@ -9,19 +9,19 @@ export interface RateLimit {
 export const noRateLimit: RateLimit = { qps: -1, burst: 0 }
 
 export class TokenBucket {
-  readonly limit: RateLimit
+  readonly #limit: RateLimit
   /** This is negative while callers wait for their tokens. */
   #tokens: number
   #countedMs = Number.NEGATIVE_INFINITY
 
   constructor(limit: RateLimit) {
-    this.limit = limit
+    this.#limit = limit
     this.#tokens = limit.burst
   }
 
   /** Takes the next token, and returns how long the caller must wait for it. */
   reserve(nowMs: number): number {
-    const { qps, burst } = this.limit
+    const { qps, burst } = this.#limit
     if (qps < 0) return 0
     const added = ((nowMs - this.#countedMs) * qps) / 1000
     this.#tokens = Math.min(burst, this.#tokens + added) - 1

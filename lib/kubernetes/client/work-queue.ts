@@ -4,7 +4,8 @@
 // processed by two workers at once, and a key that is added several times before it is taken is processed once. A key
 // that is added while it is being processed is queued again afterwards.
 //
-// Each delay runs on the clock that the caller specifies. The backoff of a key grows until `forget` is called.
+// Each delay runs on the clock that the caller specifies. The backoff of a key grows until `forget` is called, and
+// the retries of all keys share a rate limit.
 //
 // A key carries the causes of all the calls that added it, also through delays. Taking it makes them the current
 // attribution.
@@ -19,6 +20,7 @@ import {
   unattributed
 } from '../../runtime/actor/index.js'
 import { Heap, type HeapMember } from '../../runtime/std/index.js'
+import { type RateLimit, TokenBucket } from './token-bucket.js'
 
 export interface QueueContext {
   readonly nowMs: number // The current time on the monotonic clock.
@@ -28,8 +30,9 @@ export interface QueueContext {
 }
 
 export interface QueueOptions {
-  readonly backOffBaseMs?: number
+  readonly backOffBaseMs?: number | undefined
   readonly backOffMaxMs?: number
+  readonly retryLimit?: RateLimit
 }
 
 /** Follows the keys of a queue, for its metrics. */
@@ -50,11 +53,13 @@ interface DelayedKey<K> extends HeapMember {
 
 const backOffBaseMs = 5 // These are the defaults of client-go's per-item exponential rate limiter.
 const backOffMaxMs = 1_000_000
+export const retryLimitDefault: RateLimit = { qps: 10, burst: 100 }
 
 export class WorkQueue<K extends string = string> {
   observer: QueueObserver | undefined
   readonly #ctx: QueueContext
   readonly #options: QueueOptions
+  readonly #retries: TokenBucket
   readonly #queued = new Set<K>() // The keys in FIFO order. None of them is in `#processing`.
   readonly #processing = new Set<K>()
   readonly #dirty = new Set<K>() // Keys that were added while they were being processed.
@@ -72,12 +77,18 @@ export class WorkQueue<K extends string = string> {
   constructor(ctx: QueueContext, options: QueueOptions = {}) {
     this.#ctx = ctx
     this.#options = options
+    this.#retries = new TokenBucket(options.retryLimit ?? retryLimitDefault)
     ctx.onInspect?.(this.#inspect)
   }
 
   /** How many keys can be taken now. */
   get size(): number {
     return this.#queued.size
+  }
+
+  /** Returns the keys that are being processed, and then those that wait for a worker. */
+  pendingKeys(): K[] {
+    return [...this.#processing, ...this.#queued]
   }
 
   add(key: K, attribution: Attribution = this.#ctx.attribution ?? unattributed): void {
@@ -129,7 +140,8 @@ export class WorkQueue<K extends string = string> {
     this.#failures.set(key, failures + 1)
     const baseMs = this.#options.backOffBaseMs ?? backOffBaseMs
     const maxMs = this.#options.backOffMaxMs ?? backOffMaxMs
-    this.addAfter(key, Math.min(maxMs, baseMs * 2 ** Math.min(failures, 60)), clock)
+    const backOffMs = Math.min(maxMs, baseMs * 2 ** Math.min(failures, 60))
+    this.addAfter(key, Math.max(backOffMs, this.#retries.reserve(this.#ctx.nowMs)), clock)
   }
 
   forget(key: K): void {

@@ -35,7 +35,9 @@ import {
   Informer,
   type InformerOptions,
   type Lister,
+  noRateLimit,
   type QueueOptions,
+  type RateLimit,
   type Resource,
   WorkQueue,
   WriteTracker
@@ -45,6 +47,7 @@ import { type ApiObject, objectKey } from '../object/index.js'
 import { RestMapper } from './discovery.js'
 import type { ControllerOptions } from './options.js'
 import { ProblemTracker } from './report-blocked-controllers.js'
+import { ThrottledWork } from './throttled-work.js'
 
 export interface ControllerDefinition {
   /** The name of the controller's actor and the source of its events, such as `replicaset-controller`. */
@@ -76,6 +79,8 @@ export interface ControllerDefinition {
    * them, regardless of leadership.
    */
   readonly runsInEveryProcess?: true
+  /** The controller may send this many times more requests than the others, as upstream's. */
+  readonly rateFactors?: RateLimit
   readonly start: (scope: ControllerScope) => void
 }
 
@@ -114,11 +119,18 @@ export const doneOrRetry = (result: ApiResult<unknown>, ...terminalReasons: read
 
 export interface LoopOptions extends QueueOptions {
   readonly workers?: number
+  /** A key that has been retried this many times in a row is dropped until it is queued again. */
+  readonly retriesMax?: number
+  /** Names the object of a key, so that `kabuki why` can say that it waits for the rate limit of `client`. */
+  readonly objectOf?: (key: string) => ApiObject | undefined
+  /** The default is the scope's client. */
+  readonly client?: ApiClient
   readonly reconcile: (key: string) => Flow<ReconcileResult>
 }
 
 export interface ObjectReconcilerOptions<T extends ApiObject> extends InformerOptions<T> {
   readonly workers?: number
+  readonly backOffBaseMs?: number
   /** Returns whether the object needs to be reconciled. By default, every object does. */
   readonly filter?: (object: T) => boolean
   readonly reconcile: (object: T) => Flow<ReconcileResult>
@@ -143,17 +155,24 @@ interface Loop extends LoopOptions {
   readonly awaitingWrites: { readonly key: string; readonly writeSequence: number }[]
 }
 
-const workersDefault = 5 // The default of kube-controller-manager's --concurrent-*-syncs flags.
+const workersDefault = 5
+/** Several of upstream's controllers drop a key after this many retries. */
+export const usualRetriesMax = 15
 
 type ControllerContext = ClientContext & Pick<Context<JoinProtocol>, 'port' | 'show'>
 
 export class ControllerScope {
   readonly ctx: ControllerContext
   readonly client: ApiClient
+  /** Discovery has no limit, because upstream needs only two requests for it. */
+  readonly discoveryClient: ApiClient
   readonly options: ControllerOptions
   readonly gates: Gates
   readonly holds: Holds
   readonly #requiredInformers: Informer<ApiObject>[] = []
+  /** Upstream's controllers share their informers, whose requests count toward no controller's limit. */
+  readonly #informerClient: ApiClient
+  readonly #throttledWork: ThrottledWork
   readonly #writes: WriteTracker
   readonly #problems = new ProblemTracker()
   #publishedProblem = { text: '', dueMs: Number.POSITIVE_INFINITY }
@@ -172,16 +191,27 @@ export class ControllerScope {
     this.ctx = ctx
     this.options = options
     this.gates = gatesOf(options.gates)
-    this.holds = new Holds(ctx, ctx.self.slice(ctx.self.indexOf('/') + 1))
+    const holder = ctx.self.slice(ctx.self.indexOf('/') + 1)
+    this.holds = new Holds(ctx, holder)
+    this.#throttledWork = new ThrottledWork(ctx, holder)
     this.joins = new ParallelFlows(ctx, reply)
     this.#writes = new WriteTracker(ctx)
     // The controller manager turns WatchListClient on in every release, so its first lists are of the latest state.
-    this.client = new ApiClient(ctx, { apiservers, fieldManager, writes: this.#writes })
-    this.kinds = new RestMapper(this.client)
+    this.client = new ApiClient(ctx, {
+      apiservers,
+      fieldManager,
+      writes: this.#writes,
+      timing: { ...options.client, qps: options.kubeApiQps, burst: options.kubeApiBurst },
+      throttling: this.#throttledWork
+    })
+    this.#informerClient = this.client.withOwnRateLimit(noRateLimit)
+    this.discoveryClient = this.#informerClient
+    this.kinds = new RestMapper(this.discoveryClient)
   }
 
-  recorder(component: string): EventRecorder {
-    return new EventRecorder(this.ctx, this.client, { component })
+  /** As upstream, a controller's Events count toward its rate limit. */
+  recorder(component: string, client = this.client): EventRecorder {
+    return new EventRecorder(this.ctx, client, { component })
   }
 
   /**
@@ -200,7 +230,7 @@ export class ControllerScope {
    * be removed or never be readable.
    */
   optionalInformer<T extends ApiObject>(options: InformerOptions<T>): Informer<T> {
-    const informer = new Informer<T>(this.ctx, this.client, options)
+    const informer = new Informer<T>(this.ctx, this.#informerClient, options)
     this.#problems.watch(informer as unknown as Informer<ApiObject>, this.ctx.nowMs)
     informer.start()
     return informer
@@ -213,7 +243,9 @@ export class ControllerScope {
   }
 
   loop(options: LoopOptions): WorkQueue {
-    const queue = new WorkQueue(this.ctx, options)
+    const queue = new WorkQueue(this.ctx, { retryLimit: this.options.retryLimit, ...options })
+    if (options.objectOf !== undefined)
+      this.#throttledWork.observe(queue, options.client ?? this.client, options.objectOf)
     this.#loops.push({ workers: workersDefault, ...options, queue, activeWorkers: 0, awaitingWrites: [] })
     return queue
   }
@@ -223,7 +255,8 @@ export class ControllerScope {
    * `reconcile` receives the latest cached state.
    */
   reconcileEach<T extends ApiObject>({
-    workers,
+    workers = workersDefault,
+    backOffBaseMs,
     filter = () => true,
     reconcile,
     ...options
@@ -233,7 +266,12 @@ export class ControllerScope {
       const object = informer.store.get(key)
       return object === undefined || !filter(object) ? 'done' : yield* reconcile(object)
     }
-    const queue = this.loop({ reconcile: reconcileKey, ...(workers === undefined ? {} : { workers }) })
+    const queue = this.loop({
+      workers,
+      backOffBaseMs,
+      objectOf: key => informer.store.get(key),
+      reconcile: reconcileKey
+    })
     const enqueue = (object: T): void => {
       if (filter(object)) queue.add(objectKey(object.metadata))
     }
@@ -337,7 +375,8 @@ export class ControllerScope {
       }
       loop.awaitingWrites.push({ key, writeSequence: this.#writes.lastSequence })
       this.#problems.record(key, typeof outcome === 'string' ? undefined : outcome.blockedBy, this.ctx.nowMs)
-      if (outcome === 'done') loop.queue.forget(key)
+      this.#throttledWork.release(loop.queue, key)
+      if (outcome === 'done' || loop.queue.requeues(key) === loop.retriesMax) loop.queue.forget(key)
       else loop.queue.addRateLimited(key, 'monotonic')
     }
     loop.activeWorkers--

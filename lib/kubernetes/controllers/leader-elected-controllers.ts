@@ -51,6 +51,7 @@ export class LeaderElectedControllers {
     const client = new ApiClient(ctx, {
       apiservers: config.apiservers,
       fieldManager: 'kube-controller-manager',
+      timing: config.options?.client,
       keepsConnection: true
     })
     const enabled = findEnabledControllers(selection.ok ? selection.selected : [], config.options)

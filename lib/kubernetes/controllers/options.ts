@@ -4,7 +4,9 @@
 import type { Firewall } from '../../io/sockets/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import type { IpFamily } from '../../runtime/std/index.js'
+import { type ClientTiming, type RateLimit, retryLimitDefault } from '../client/index.js'
 import type { GateConfig } from '../feature-gates/index.js'
+import { type ManagerFlagValues, mapManagerFlags } from '../manager-flags/index.js'
 import type { RouterProtocol, RouteTable } from '../network/index.js'
 
 /** The messages with which controllers configure the cluster's network. */
@@ -13,7 +15,7 @@ export interface ControllerNetworkProtocol {
   route(table: RouteTable): ReturnType<RouterProtocol['route']>
 }
 
-export interface ControllerOptions {
+export interface ControllerOptions extends ManagerFlagValues {
   readonly gates?: GateConfig
   readonly nodeMonitorPeriodMs: number
   readonly nodeMonitorGracePeriodMs: number
@@ -21,11 +23,19 @@ export interface ControllerOptions {
   readonly nodeRangesMax: number // The maximum number of node CIDRs, which follows from the size of --cluster-cidr.
   /** The IP families of --cluster-cidr, if --allocate-node-cidrs is set. If the list is empty, nodes get no CIDRs. */
   readonly nodeRangeFamilies: readonly IpFamily[]
-  /** The number of nodes per second and zone whose pods may be evicted (--node-eviction-rate). */
-  readonly nodeEvictionPerSecond: number
-  readonly secondaryNodeEvictionPerSecond: number // The eviction rate in a large zone that is partly down.
-  readonly largeClusterNodes: number // Corresponds to --large-cluster-size-threshold.
-  readonly unhealthyZoneFraction: number // Corresponds to --unhealthy-zone-threshold.
+  readonly client: Partial<Omit<ClientTiming, keyof RateLimit>>
+  /** The limit that the retries of all keys of a work queue share. */
+  readonly retryLimit: RateLimit
+  /** How long a change of a terminating namespace waits, so that every API server stops admitting objects to it. */
+  readonly namespaceDelayMs: number
+  /** Limits the first wait for a namespace's remaining objects. */
+  readonly namespaceRecheckMsMax: number
+  /** How long the Job controller collects the changes of a Job's pods. */
+  readonly jobBatchMs: number
+  /** How long a change of an EndpointSlice waits, and a first failure to write one. */
+  readonly sliceDelayMs: number
+  /** How long the volume binder waits after a failure. Upstream leaves that to its periodic resync. */
+  readonly binderRetryMs: number
   readonly terminatedPodsMax: number // Corresponds to --terminated-pod-gc-threshold.
   readonly podGcPeriodMs: number
   readonly orphanQuarantineMs: number // How long a pod's node must be missing before the pod is deleted.
@@ -59,19 +69,33 @@ export interface ControllerOptions {
 }
 
 export const controllerDefaults: ControllerOptions = {
+  ...mapManagerFlags(flag => flag.default),
   balancerPrefixes: [],
   nodeMonitorPeriodMs: 5_000,
   nodeMonitorGracePeriodMs: 50_000, // This is the default since Kubernetes 1.32.
   nodeStartupGracePeriodMs: 60_000,
   nodeRangeFamilies: [],
   nodeRangesMax: 256,
-  nodeEvictionPerSecond: 0.1,
-  secondaryNodeEvictionPerSecond: 0.01,
-  largeClusterNodes: 50,
-  unhealthyZoneFraction: 0.55,
+  client: {},
+  retryLimit: retryLimitDefault,
+  namespaceDelayMs: 5_000,
+  namespaceRecheckMsMax: Number.POSITIVE_INFINITY,
+  jobBatchMs: 1_000,
+  sliceDelayMs: 1_000,
+  binderRetryMs: 15_000,
   terminatedPodsMax: 12_500,
   podGcPeriodMs: 20_000,
   orphanQuarantineMs: 40_000,
   endpointsPerSliceMax: 100,
   rootCaPem: ''
+}
+
+/** Fills in the defaults, and applies the controller's own factors to its rate limit. */
+export function optionsFor(
+  { rateFactors = { qps: 1, burst: 1 } }: { readonly rateFactors?: RateLimit },
+  given: Partial<ControllerOptions> | undefined
+): ControllerOptions {
+  const options = { ...controllerDefaults, ...given }
+  const { kubeApiQps, kubeApiBurst } = options
+  return { ...options, kubeApiQps: kubeApiQps * rateFactors.qps, kubeApiBurst: kubeApiBurst * rateFactors.burst }
 }

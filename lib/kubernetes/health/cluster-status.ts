@@ -24,6 +24,7 @@ export interface ClusterStatus {
   readonly clusterUptimeMs: number
   readonly clusterTime: string // The time on the cluster clock, in RFC 3339 format.
   readonly timeScale: number
+  readonly timing: 'kubernetes' | 'quick'
   readonly memory: { readonly rssBytes: number }
   readonly machines: readonly MachineStatus[]
   readonly threads: readonly ThreadLine[]

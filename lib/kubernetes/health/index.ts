@@ -26,3 +26,4 @@ export {
 } from './ownership-tree.js'
 export { selectProblems } from './select-problems.js'
 export { versionHint } from './suggest-newer-kubernetes-version.js'
+export { timingWarnings } from './timing-warnings.js'

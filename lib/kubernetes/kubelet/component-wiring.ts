@@ -102,7 +102,8 @@ export function assembleKubelet(
     apiservers: options.apiservers,
     fieldManager: 'kubelet',
     startsFromCache,
-    timing
+    timing,
+    throttling: { requests: new Holds(ctx, ctx.self, 'requests') }
   })
 
   // The components depend on each other, so these callbacks refer to components that are created further down.

@@ -3,12 +3,13 @@
 import type { EtcdStorageArgs } from '../../store/etcd-storage/index.js'
 import type { ApiserverSettings, StaticToken } from '../apiserver/index.js'
 import { type BooleanSettings, defaultVersion, type KubernetesVersion } from '../feature-gates/index.js'
+import { type GivenManagerFlags, mapManagerFlags } from '../manager-flags/index.js'
 import type { ProxyMode } from '../proxy/index.js'
 import type { UserPlugin } from '../scheduler/index.js'
 import type { TimingName } from './timing.js'
 import type { ModuleImage } from './user-images.js'
 
-export interface ClusterConfig {
+export interface ClusterConfig extends GivenManagerFlags {
   readonly kubernetesVersion: KubernetesVersion
   /** `quick` lifts the rate limits, and shortens timeouts and back-offs. An option that sets one value overrides it. */
   readonly timing: TimingName
@@ -133,6 +134,7 @@ export const defaultClusterConfig: ClusterConfig = {
   apiservers: 1,
   controllerManagers: 1,
   controllers: ['*'],
+  ...mapManagerFlags(() => undefined),
   schedulers: 1,
   leaderElectLeaseDurationMs: undefined,
   leaderElectRenewDeadlineMs: undefined,

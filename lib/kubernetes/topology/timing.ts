@@ -22,6 +22,14 @@ interface Timing {
   readonly controllers?: Partial<ControllerOptions>
 }
 
+const unlimited = { qps: -1 }
+const quickClient = {
+  // An informer needs two waits to recover, and both fit into the 30 s for which a test waits by default.
+  informerBackOffMsMax: 5_000,
+  // Without a rate limit, thousands of writes at once would be rejected or time out.
+  writesInFlightMax: 64
+}
+
 const timings: Readonly<Record<TimingName, Timing>> = {
   kubernetes: {},
   quick: {
@@ -29,8 +37,7 @@ const timings: Readonly<Record<TimingName, Timing>> = {
     store: { electionTimeoutMs: 500 },
     storeClient: { resendAfterMs: 1_000, keepaliveMs: 0, keepaliveTimeoutMs: 1_000 },
 
-    // An informer needs two waits to recover, and both fit into the 30 s for which a test waits by default.
-    client: { qps: -1, informerBackOffMsMax: 5_000 },
+    client: { ...unlimited, ...quickClient },
 
     kubelet: {
       relistPeriodMs: 0,
@@ -46,7 +53,17 @@ const timings: Readonly<Record<TimingName, Timing>> = {
     },
     proxy: { minSyncPeriodMs: 0, syncDurationMs: 0 },
 
-    controllers: {}
+    controllers: {
+      kubeApiQps: unlimited.qps,
+      client: quickClient,
+      retryLimit: { ...unlimited, burst: 0 },
+      namespaceDelayMs: 0,
+      namespaceRecheckMsMax: 20,
+      jobBatchMs: 0,
+      sliceDelayMs: 5,
+      binderRetryMs: 100,
+      podGcPeriodMs: 5_000
+    }
   }
 }
 

@@ -9,6 +9,7 @@ import { familyOf } from '../../runtime/std/index.js'
 import type { ChildSpec } from '../../runtime/supervisor/index.js'
 import type { ControllerOptions } from '../controllers/index.js'
 import { withGateDefaults } from '../feature-gates/index.js'
+import { pickManagerFlags } from '../manager-flags/index.js'
 import { clusterDnsIndex, dnsActor, standInLabel } from '../names/index.js'
 import {
   apiserverAddress,
@@ -119,9 +120,7 @@ export function buildTopology(config: ClusterConfig, environment: ClusterEnviron
       }),
       children: workerActors(config, environment, index)
     })),
-    ...(environment.controllers ?? []).map(controller =>
-      controllerMachineSpec(controller, apiserversOf(config, environment))
-    )
+    ...(environment.controllers ?? []).map(controller => controllerMachineSpec(config, environment, controller))
   ]
   const placed = environment.usesMainThread
     ? machines.map(each => ({ ...each, children: each.children.map(inMainThread) }))
@@ -252,6 +251,7 @@ function controllerManagerArgs(config: ClusterConfig, environment: ClusterEnviro
   const options: Partial<ControllerOptions> = {
     ...timingOf(config).controllers,
     ...nodeTiming(config),
+    ...pickManagerFlags(config),
     gates: withGateDefaults(config),
     // A cluster without nodes has no pod network.
     nodeRangeFamilies: hasPods ? config.serviceCidr.split(',').map(familyOf) : [],
@@ -280,6 +280,7 @@ function controllerManagerArgs(config: ClusterConfig, environment: ClusterEnviro
 
 const schedulerArgs = (config: ClusterConfig, environment: ClusterEnvironment, index: number) => ({
   apiservers: localApiserverFirst(config, environment, index),
+  client: timingOf(config).client,
   gates: withGateDefaults(config),
   ...startIdOf(config, environment),
   ...electionOf(config),
@@ -452,13 +453,15 @@ function kubeProxyArgs(config: ClusterConfig, environment: ClusterEnvironment, i
 
 /** A controller gets its own machine, so that it can be cut off alone. */
 function controllerMachineSpec(
-  { name, url, watched }: AddedController,
-  apiservers: readonly Ref<never>[]
+  config: ClusterConfig,
+  environment: ClusterEnvironment,
+  { name, url, watched }: AddedController
 ): MachineSpec {
+  const args = { apiservers: apiserversOf(config, environment), watched, options: timingOf(config).controllers }
   const machine = controllerMachine(name)
   return {
     name: machine,
-    children: [inOwnThread(`${machine}/reconciler`, `reconciler:${url}`, { apiservers, watched })]
+    children: [inOwnThread(`${machine}/reconciler`, `reconciler:${url}`, args)]
   }
 }
 

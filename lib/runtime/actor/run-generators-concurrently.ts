@@ -20,7 +20,7 @@ interface FlowHost {
   run(flow: Flow<void>): FlowHandle
 }
 
-const joinTimeoutMs = 600_000 // This is longer than any timeout that the flows use themselves.
+const joinTimeoutMs = 600_000 // Flows that wait for a rate limit can take longer, and are then joined again.
 
 export class ParallelFlows {
   readonly #host: FlowHost
@@ -47,7 +47,7 @@ export class ParallelFlows {
       this.#host.run(this.#runBranch(join, flow, result => (results[index] = result)))
     )
     try {
-      if (join.remaining > 0) yield* ask(this.#host.self as unknown as Ref<JoinProtocol>, joinTimeoutMs, 'join', id)
+      while (join.remaining > 0) yield* ask(this.#host.self as unknown as Ref<JoinProtocol>, joinTimeoutMs, 'join', id)
     } finally {
       this.#joins.delete(id)
       for (const handle of handles) if (!handle.done) handle.cancel()

@@ -180,6 +180,11 @@ export interface HoldEntry {
   readonly author?: string | undefined
   /** The objects that must change first. */
   readonly waitsFor?: readonly string[] | undefined
+  /**
+   * The object waits for the holder's rate limit: among its requests, or behind them in its work queue. The objects of
+   * a line are served in the order of their entries.
+   */
+  readonly line?: 'requests' | 'queue' | undefined
 }
 
 export type FaultEffect = 'down' | 'paused' | 'cut' | 'degraded' | 'clock' | 'disk' | 'api' | 'other'

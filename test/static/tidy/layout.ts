@@ -111,7 +111,7 @@ const nodeImplementations: Record<string, Folder> = {
 
 const ports = [...base, ...Object.keys(protocols)]
 const realPorts = [...ports, 'lib/runtime/threads', ...Object.keys(nodeImplementations)]
-const api = of('kubernetes', 'feature-gates names object usage kinds')
+const api = of('kubernetes', 'feature-gates manager-flags names object usage kinds')
 const component = [...ports, ...api, ...of('kubernetes', 'network volumes devices client')]
 const state = of('store', 'storage mvcc member')
 
@@ -150,6 +150,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/store/etcd': { imports: [...ports, 'lib/runtime/protobuf', ...state] },
   'lib/store/etcd-storage': { imports: [...ports, 'lib/runtime/protobuf', 'lib/store/storage'] },
 
+  'lib/kubernetes/manager-flags': { imports: [] },
   'lib/kubernetes/feature-gates': { imports: ['lib/runtime/std'] },
   'lib/kubernetes/names': { imports: [] },
   'lib/kubernetes/object': { imports: ['lib/runtime/std'], types: ['lib/kubernetes/feature-gates'] },
@@ -277,7 +278,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/kubernetes/proxy': { imports: component },
   'lib/kubernetes/fabric': { imports: [...component, 'lib/kubernetes/proxy'] },
   'lib/kubernetes/topology': {
-    imports: [...base, ...of('kubernetes', 'feature-gates names network')],
+    imports: [...base, ...of('kubernetes', 'feature-gates manager-flags names network')],
     types: [
       'lib/runtime/supervisor',
       'lib/io/sockets',
@@ -503,7 +504,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/tools/chaos/diagnosis',
       'lib/tools/chaos/clients',
       ...of('runtime', 'std'),
-      ...of('kubernetes', 'feature-gates object yaml health client'),
+      ...of('kubernetes', 'feature-gates manager-flags object yaml health client'),
       'lib/faults',
       'lib/tools/checkers',
       'lib/tools/chaos/probe',

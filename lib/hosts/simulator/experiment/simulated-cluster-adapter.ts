@@ -106,6 +106,7 @@ export function* simulateExperiment(
 
 export class SimulatedHost implements ExperimentHost {
   readonly name = 'simulator'
+  readonly timing: ExperimentHost['timing']
   readonly trace: SimulateExperimentOptions['record']
   readonly cluster: SimulatedCluster
   readonly objectRecorder: ObjectRecorder
@@ -136,6 +137,7 @@ export class SimulatedHost implements ExperimentHost {
     this.#injectFault = injectFault ?? (fault => this.injectOwn(fault))
     this.#loadControllerSupervisor = loadControllerSupervisor
     const config = { ...defaultClusterConfig, ...cluster, runtime: 'simulated', unknownImages: 'simulate' } as const
+    this.timing = config.timing
     if (!cast.resources.has(versionedResourceName(config.kubernetesVersion, 'schemas.json')))
       throw new ExperimentError(
         `a browser simulates only Kubernetes ${defaultVersion}: run this experiment with \`kabuki sim\``

@@ -47,6 +47,7 @@ export async function collectClusterStatus(cluster: StatusSource): Promise<Clust
     clusterUptimeMs: Math.max(0, runtime.clock.nowMs() - runtime.startedClusterMs),
     clusterTime: new Date(runtime.clock.nowMs()).toISOString(),
     timeScale: runtime.clock.scale,
+    timing: cluster.config.timing,
     memory: { rssBytes: process.memoryUsage.rss() },
     machines: machineStatuses(cluster, threads, actors),
     threads: threads.map(thread => ({

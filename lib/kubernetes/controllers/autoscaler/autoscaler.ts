@@ -113,7 +113,10 @@ class AutoscalerController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('horizontal-pod-autoscaler')
-    this.#queue = scope.loop({ reconcile: key => this.#reconcile(key) })
+    this.#queue = scope.loop({
+      workers: scope.options.concurrentHorizontalPodAutoscalerSyncs,
+      reconcile: key => this.#reconcile(key)
+    })
     this.#autoscalers = scope.informer({ resource: resources.horizontalPodAutoscalers })
     this.#pods = scope.informer({ resource: resources.pods, indexers: { namespace: indexers.namespace } })
     const enqueue = ({ metadata }: HorizontalPodAutoscaler): void => this.#queue.add(objectKey(metadata))

@@ -17,6 +17,7 @@ export const certificateApprovingController: ControllerDefinition = {
   alsoStarts: [],
   start(scope) {
     scope.reconcileEach({
+      backOffBaseMs: 200,
       resource: resources.certificateSigningRequests,
       filter: isPendingKubeletRequest,
       *reconcile(request) {

@@ -31,6 +31,7 @@ class CertificateSigningController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     scope.reconcileEach({
+      backOffBaseMs: 200,
       resource: resources.certificateSigningRequests,
       filter: isAwaitingSigning,
       reconcile: request => this.#sign(request)

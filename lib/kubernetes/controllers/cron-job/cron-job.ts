@@ -54,7 +54,11 @@ class CronJobController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('cronjob-controller')
-    this.#queue = scope.loop({ reconcile: key => this.#reconcile(key) })
+    this.#queue = scope.loop({
+      workers: scope.options.concurrentCronJobSyncs,
+      objectOf: key => this.#cronJobs.store.get(key),
+      reconcile: key => this.#reconcile(key)
+    })
     this.#cronJobs = scope.informer({ resource: resources.cronJobs })
     this.#jobs = scope.informer({ resource: resources.jobs, indexers: { controller: indexers.controller } })
     const enqueue = (cronJob: CronJob): void => this.#queue.add(objectKey(cronJob.metadata))

@@ -53,7 +53,11 @@ class DaemonSetController {
     this.#scope = scope
     this.#recorder = scope.recorder('daemonset-controller')
     this.#podControl = new PodControl(scope, this.#recorder)
-    this.#queue = scope.loop({ reconcile: key => this.#reconcile(key) })
+    this.#queue = scope.loop({
+      workers: scope.options.concurrentDaemonsetSyncs,
+      objectOf: key => this.#sets.store.get(key),
+      reconcile: key => this.#reconcile(key)
+    })
     this.#sets = scope.informer({ resource: resources.daemonSets, indexers: { namespace: indexers.namespace } })
     this.#nodes = scope.informer({ resource: resources.nodes })
     this.#history = new RevisionHistory<DaemonSet>(scope, resources.daemonSets, hashLabel)

@@ -4,7 +4,12 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type Informer, indexers, resources } from '../../client/index.js'
 import type { Deployment, Pod, ReplicaSet } from '../../kinds/index.js'
 import { controllerOf, isBeingDeleted, matchesLabels, objectKey, selectorOf } from '../../object/index.js'
-import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  type ReconcileResult,
+  usualRetriesMax
+} from '../controller-framework.js'
 import { applyAdoptionPlan, planAdoption } from '../pods/adoption.js'
 import { isPodTerminal } from '../pods/pod-status-predicates.js'
 import { Rollout } from './deployment-rollout.js'
@@ -28,7 +33,12 @@ class DeploymentController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('deployment-controller')
-    this.#queue = scope.loop({ reconcile: key => this.#reconcile(key) })
+    this.#queue = scope.loop({
+      workers: scope.options.concurrentDeploymentSyncs,
+      retriesMax: usualRetriesMax,
+      objectOf: key => this.#deployments.store.get(key),
+      reconcile: key => this.#reconcile(key)
+    })
     const enqueue = (deployment: Deployment): void => this.#queue.add(objectKey(deployment.metadata))
     this.#deployments = scope.informer({ resource: resources.deployments, indexers: { namespace: indexers.namespace } })
     this.#replicaSets = scope.informer({

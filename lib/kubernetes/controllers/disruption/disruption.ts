@@ -49,8 +49,12 @@ class DisruptionController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('controllermanager')
-    this.#queue = scope.loop({ reconcile: key => this.#reconcile(key) })
-    this.#staleConditionQueue = scope.loop({ reconcile: key => this.#resetStaleCondition(key) })
+    this.#queue = scope.loop({
+      workers: 1,
+      objectOf: key => this.#budgets.store.get(key),
+      reconcile: key => this.#reconcile(key)
+    })
+    this.#staleConditionQueue = scope.loop({ workers: 1, reconcile: key => this.#resetStaleCondition(key) })
     this.#budgets = scope.informer({
       resource: resources.podDisruptionBudgets,
       indexers: { namespace: indexers.namespace }

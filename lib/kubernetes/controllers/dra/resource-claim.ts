@@ -16,6 +16,8 @@ export const resourceClaimController: ControllerDefinition = {
   start: scope => new ResourceClaimController(scope)
 }
 
+const workers = 50
+
 class ResourceClaimController {
   readonly #scope: ControllerScope
   readonly #recorder: EventRecorder
@@ -26,8 +28,8 @@ class ResourceClaimController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('resource_claim')
-    const podQueue = scope.loop({ reconcile: key => this.#reconcilePod(key) })
-    const claimQueue = scope.loop({ reconcile: key => this.#reconcileClaim(key) })
+    const podQueue = scope.loop({ workers, reconcile: key => this.#reconcilePod(key) })
+    const claimQueue = scope.loop({ workers, reconcile: key => this.#reconcileClaim(key) })
     this.#pods = scope.informer({ resource: resources.pods })
     this.#claims = scope.informer({ resource: resources.resourceClaims, indexers: { controller: indexers.controller } })
     this.#templates = scope.informer({ resource: resources.resourceClaimTemplates })

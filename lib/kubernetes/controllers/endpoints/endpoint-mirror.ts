@@ -8,7 +8,12 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { EndpointPort, EndpointSlice, EndpointSubset, Endpoints } from '../../kinds/index.js'
 import { type ApiObject, controllerReference, isBeingDeleted, objectKey } from '../../object/index.js'
-import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
+import {
+  type ControllerDefinition,
+  type ControllerScope,
+  type ReconcileResult,
+  usualRetriesMax
+} from '../controller-framework.js'
 import { type AddressType, type EndpointGroup, managedByLabel, planSlices, serviceNameLabel } from './endpoint-plan.js'
 import { endpointsManagedByLabel, endpointsManager } from './endpoint-subsets.js'
 import { indexSliceByService, removeSlices, type SliceMetadata, serviceKeyOf, writeSlices } from './slice-writer.js'
@@ -39,6 +44,8 @@ export const endpointMirrorController: ControllerDefinition = {
   start: scope => new EndpointMirrorController(scope)
 }
 
+const backOffMaxMs = 100_000
+
 class EndpointMirrorController {
   readonly #endpoints
   readonly #services
@@ -46,7 +53,12 @@ class EndpointMirrorController {
   readonly #client
 
   constructor(scope: ControllerScope) {
-    const queue = scope.loop({ reconcile: key => this.#reconcile(key) })
+    const queue = scope.loop({
+      backOffBaseMs: scope.options.sliceDelayMs,
+      backOffMaxMs,
+      retriesMax: usualRetriesMax,
+      reconcile: key => this.#reconcile(key)
+    })
     const enqueue = ({ metadata }: ApiObject): void => queue.add(objectKey(metadata))
     const handler = { add: enqueue, update: (_: ApiObject, object: ApiObject) => enqueue(object), delete: enqueue }
     this.#endpoints = scope.informer({ resource: resources.endpoints })

@@ -21,7 +21,8 @@ import {
   type ControllerDefinition,
   type ControllerScope,
   doneOrRetry,
-  type ReconcileResult
+  type ReconcileResult,
+  usualRetriesMax
 } from '../controller-framework.js'
 import { EndpointHistory } from './endpoint-history.js'
 import {
@@ -66,7 +67,6 @@ export const endpointSliceController: ControllerDefinition = {
   start: scope => new EndpointSliceController(scope)
 }
 
-const skipRetriesMax = 15
 const skipBackOffBaseMs = 1_000
 const skipBackOffMaxMs = 1_000_000
 
@@ -80,6 +80,8 @@ class EndpointSliceController {
   readonly #sliceQueue
   readonly #endpointsQueue
   readonly #recorder
+  /** Upstream has a controller of its own for Endpoints. */
+  readonly #endpointsClient
   readonly #endpointsRecorder
   readonly #sliceTriggerTimes = new TriggerTimeTracker()
   readonly #endpointsTriggerTimes = new TriggerTimeTracker()
@@ -94,9 +96,21 @@ class EndpointSliceController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('endpoint-slice-controller')
-    this.#endpointsRecorder = scope.recorder('endpoint-controller')
-    this.#sliceQueue = scope.loop({ reconcile: key => this.#reconcileSlices(key) })
-    this.#endpointsQueue = scope.loop({ reconcile: key => this.#reconcileEndpoints(key) })
+    this.#endpointsClient = scope.client.withOwnRateLimit()
+    this.#endpointsRecorder = scope.recorder('endpoint-controller', this.#endpointsClient)
+    const { options } = scope
+    this.#sliceQueue = scope.loop({
+      workers: options.concurrentServiceEndpointSyncs,
+      backOffBaseMs: options.sliceDelayMs,
+      retriesMax: usualRetriesMax,
+      objectOf: key => this.#services.store.get(key),
+      reconcile: key => this.#reconcileSlices(key)
+    })
+    this.#endpointsQueue = scope.loop({
+      workers: options.concurrentEndpointSyncs,
+      retriesMax: usualRetriesMax,
+      reconcile: key => this.#reconcileEndpoints(key)
+    })
     this.#services = scope.informer({ resource: resources.services, indexers: { namespace: indexers.namespace } })
     this.#pods = scope.informer({ resource: resources.pods, indexers: { namespace: indexers.namespace } })
     this.#slices = scope.informer({ resource: resources.endpointSlices, indexers: { service: indexSliceByService } })
@@ -130,7 +144,8 @@ class EndpointSliceController {
       delete: () => this.#zonesChanged()
     })
     const sliceChanged = (slice: EndpointSlice): void => {
-      if (slice.metadata.labels?.[managedByLabel] === sliceManager) this.#sliceQueue.add(serviceKeyOf(slice))
+      if (slice.metadata.labels?.[managedByLabel] === sliceManager)
+        this.#sliceQueue.addAwaited(serviceKeyOf(slice), options.sliceDelayMs)
     }
     this.#slices.addHandler({ add: sliceChanged, update: (_, slice) => sliceChanged(slice), delete: sliceChanged })
     this.#endpoints.addHandler({
@@ -284,7 +299,7 @@ class EndpointSliceController {
   #retryWhileSkipping(key: string, isSkipping: boolean): void {
     const retries = this.#skipRetries.get(key) ?? 0
     this.#skipRetries.delete(key)
-    if (!isSkipping || retries === skipRetriesMax) return
+    if (!isSkipping || retries === usualRetriesMax) return
     this.#skipRetries.set(key, retries + 1)
     this.#sliceQueue.addAfter(key, Math.min(skipBackOffMaxMs, skipBackOffBaseMs * 2 ** retries), 'cluster')
   }
@@ -330,7 +345,7 @@ class EndpointSliceController {
   // Endpoints ---------------------------------------------------------------------------------------
 
   *#reconcileEndpoints(key: string): Flow<ReconcileResult> {
-    const { client } = this.#scope
+    const client = this.#endpointsClient
     const service = this.#services.store.get(key)
     const existing = this.#endpoints.store.get(key)
     if (existing !== undefined && this.#isLeftOver(key, existing)) {

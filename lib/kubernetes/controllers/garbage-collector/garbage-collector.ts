@@ -83,6 +83,7 @@ export const garbageCollector: ControllerDefinition = {
   alsoStarts: [],
   startDelayMs: 3_000,
   isUrgent: hasUnknownOwner,
+  rateFactors: { qps: 2, burst: 1 }, // A deletion takes two requests.
   start: scope => new GarbageCollector(scope)
 }
 
@@ -115,14 +116,20 @@ class GarbageCollector {
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
-    this.#recorder = scope.recorder('garbage-collector-controller')
+    this.#recorder = scope.recorder('garbage-collector-controller', scope.client.withOwnRateLimit())
     this.#discoveryQueue = scope.loop({ workers: 1, reconcile: () => this.#discover() })
     this.#queue = scope.loop({
-      workers: 20, // Upstream's default for `--concurrent-gc-syncs`.
+      workers: scope.options.concurrentGcSyncs,
+      objectOf: uid => this.#objectOf(uid),
       reconcile: key => this.#reconcile(key)
     })
     this.#startInitialSync()
     this.#discoveryQueue.add('')
+  }
+
+  #objectOf(uid: string): ApiObject | undefined {
+    const node = this.#graph.get(uid)
+    return node && objectOfNode(node)
   }
 
   *#reconcile(key: string): Flow<ReconcileResult> {
@@ -170,7 +177,7 @@ class GarbageCollector {
   // Discovering and watching kinds -------------------------------------------------------------------
 
   *#discover(): Flow<ReconcileResult> {
-    const discovery = yield* discover(this.#scope.client)
+    const discovery = yield* discover(this.#scope.discoveryClient)
     this.#scope.kinds.update(discovery)
     this.#scope.addPeriodic(this.#discoveryQueue, '', discoveryIntervalMs, 'monotonic')
     const served = new Map(

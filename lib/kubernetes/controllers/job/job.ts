@@ -2,7 +2,7 @@
 // decisions are in `classify-and-count-pods.ts`, `job-plan.ts` and `finished-pod-accounting.ts`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type EventRecorder, indexers, lastChangeOf, resources } from '../../client/index.js'
+import { type EventRecorder, indexers, lastChangeOf, noRateLimit, resources } from '../../client/index.js'
 import type { Job, JobStatus, Pod } from '../../kinds/index.js'
 import {
   type Condition,
@@ -59,8 +59,8 @@ export const jobController: ControllerDefinition = {
   start: scope => new JobController(scope)
 }
 
-// Upstream's Job controller uses the same retry backoff.
-const retryLimits = { backOffBaseMs: 1_000, backOffMaxMs: 60_000 }
+// Upstream's Job controller uses the same retry backoff, and no limit for all keys.
+const retryLimits = { backOffBaseMs: 1_000, backOffMaxMs: 60_000, retryLimit: noRateLimit }
 const managedByName = 'kubernetes.io/job-controller'
 
 /** The pod creations and deletions of one sync. They are counted here because the informer only sees them later. */
@@ -88,14 +88,20 @@ class JobController {
     this.#scope = scope
     this.#recorder = scope.recorder('job-controller')
     this.#podControl = new PodControl(scope, this.#recorder)
-    this.#queue = scope.loop({ ...retryLimits, reconcile: key => this.#reconcile(key) })
-    this.#orphanQueue = scope.loop({ reconcile: key => this.#syncOrphanPod(key) })
+    const { concurrentJobSyncs: workers, jobBatchMs } = scope.options
+    this.#queue = scope.loop({
+      ...retryLimits,
+      workers,
+      objectOf: key => this.#jobs.store.get(key),
+      reconcile: key => this.#reconcile(key)
+    })
+    this.#orphanQueue = scope.loop({ ...retryLimits, workers, reconcile: key => this.#syncOrphanPod(key) })
     this.#jobs = scope.informer({ resource: resources.jobs, indexers: { namespace: indexers.namespace } })
     this.#pods = new OwnedPods<Job>(scope, {
       kind: 'Job',
       owners: this.#jobs,
       selects: ({ spec }, pod) => matchesLabels(selectorOf(spec.selector ?? {}), pod.metadata.labels),
-      queue: this.#queue
+      queue: { add: key => this.#queue.addAwaited(key, jobBatchMs) }
     })
     const jobOf = (pod: Pod): Job | undefined =>
       this.#jobs.store.get(`${pod.metadata.namespace}/${controllerOf(pod)?.name}`)
@@ -105,13 +111,13 @@ class JobController {
       if (this.#isOrphan(pod)) this.#orphanQueue.add(objectKey(pod.metadata))
     }
     this.#pods.informer.addHandler({ add: enqueueIfOrphan, update: (_, pod) => enqueueIfOrphan(pod) })
-    const onJobChange = (job: Job): void => {
-      this.#queue.add(objectKey(job.metadata))
+    const onJobChange = (job: Job, delayMs = 0): void => {
+      this.#queue.addAwaited(objectKey(job.metadata), delayMs)
       if (isJobFinished(job)) this.#enqueueOrphanPods(job)
     }
     this.#jobs.addHandler({
-      add: onJobChange,
-      update: (_, job) => onJobChange(job),
+      add: job => onJobChange(job),
+      update: (old, job) => onJobChange(job, old.metadata.generation === job.metadata.generation ? jobBatchMs : 0),
       delete: job => {
         this.#backoffRecords.delete(objectKey(job.metadata))
         this.#enqueueOrphanPods(job)

@@ -26,7 +26,12 @@ class TtlAfterFinishedController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     const filter = (job: Job): boolean => jobExpiresAtMs(job) !== undefined
-    this.#jobs = scope.reconcileEach({ resource: resources.jobs, filter, reconcile: job => this.#reconcile(job) })
+    this.#jobs = scope.reconcileEach({
+      workers: scope.options.concurrentTtlAfterFinishedSyncs,
+      resource: resources.jobs,
+      filter,
+      reconcile: job => this.#reconcile(job)
+    })
   }
 
   *#reconcile(cached: Job): Flow<ReconcileResult> {

@@ -2,13 +2,13 @@
 // it is empty.
 //
 // Pods are deleted before everything else (OrderedNamespaceDeletion), so that the objects that protect pods outlive
-// them. While objects remain, the controller polls only their kinds, at growing intervals. When they are gone, it
-// checks all kinds once more.
+// them. While objects remain, the controller looks again after half the time that they may need.
 
 import type { Flow } from '../../../runtime/actor/index.js'
+import { formatDuration } from '../../../runtime/std/index.js'
 import { type ApiError, type ApiResult, forEachPage, lastChangeOf, ok, resources } from '../../client/index.js'
 import type { Namespace } from '../../kinds/index.js'
-import { type ApiObject, semanticEqual } from '../../object/index.js'
+import { type ApiObject, isBeingDeleted, semanticEqual } from '../../object/index.js'
 import {
   type ControllerDefinition,
   type ControllerScope,
@@ -29,37 +29,47 @@ export const namespaceController: ControllerDefinition = {
     }
   ],
   alsoStarts: [],
+  rateFactors: { qps: 20, burst: 100 },
   start: scope => new NamespaceController(scope)
 }
 
 const finalizer = 'kubernetes'
 const backOffMaxMs = 60_000 // The maximum retry delay after failures, which matches upstream.
 
-interface PendingDeletion {
-  readonly sinceMs: number
-  readonly kinds: readonly DiscoveredResource[] // The kinds that still had objects at the last check.
-}
-
 class NamespaceController {
   readonly #scope: ControllerScope
   readonly #namespaces
   readonly #queue
-  readonly #pendingDeletions = new Map<string, PendingDeletion>()
+  /** When the controller first saw each namespace terminate. */
+  readonly #sinceMs = new Map<string, number>()
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
-    // The worker count is upstream's default for `--concurrent-namespace-syncs`.
-    this.#queue = scope.loop({ workers: 10, backOffMaxMs, reconcile: key => this.#reconcile(key) })
+    this.#queue = scope.loop({
+      workers: scope.options.concurrentNamespaceSyncs,
+      backOffMaxMs,
+      objectOf: name => this.#namespaces.store.get(name),
+      reconcile: name => this.#reconcile(name)
+    })
     this.#namespaces = scope.informer({ resource: resources.namespaces })
-    const enqueueIfTerminating = ({ metadata }: Namespace): void => {
-      if (metadata.deletionTimestamp !== undefined) this.#queue.add(metadata.name ?? '')
+    const enqueueIfTerminating = (namespace: Namespace): void => {
+      if (isBeingDeleted(namespace)) this.#enqueue(namespace)
     }
     this.#namespaces.addHandler({
       add: enqueueIfTerminating,
       update: (_, namespace) => enqueueIfTerminating(namespace),
-      delete: ({ metadata }) => void this.#pendingDeletions.delete(metadata.name ?? '')
+      delete: ({ metadata }) => void this.#sinceMs.delete(metadata.name ?? '')
     })
     scope.endHoldsOnDeletion(this.#namespaces)
+  }
+
+  #enqueue(namespace: Namespace): void {
+    const { name = '' } = namespace.metadata
+    const { ctx, options, holds } = this.#scope
+    this.#queue.addAwaited(name, options.namespaceDelayMs)
+    if (this.#sinceMs.has(name)) return
+    this.#sinceMs.set(name, ctx.clusterMs)
+    holds.set(namespace, { text: `waits ${formatDuration(options.namespaceDelayMs)} before it empties {}` })
   }
 
   *#reconcile(name: string): Flow<ReconcileResult> {
@@ -78,7 +88,7 @@ class NamespaceController {
     )
     this.#scope.holds.set(namespace, holdOfNamespace(report))
     const failures = [...report.discoveryFailures, ...report.deletionFailures]
-    const isOverdue = !this.#scheduleRecheck(name, report.remaining, failures.length > 0)
+    const isOverdue = failures.length === 0 && !this.#scheduleRecheck(name, report.remaining)
     const conditions = [...namespaceConditions(namespace.status?.conditions, report, ctx.clusterMs)]
     const status = { ...namespace.status, phase: 'Terminating', conditions }
     if (!semanticEqual(status, namespace.status)) {
@@ -98,25 +108,18 @@ class NamespaceController {
     return doneOrRetry(yield* this.#scope.because({ reason: 'it was empty', causes }, finalization))
   }
 
-  /**
-   * Schedules the next check of the remaining kinds. After a failure, the queue's backoff sets the time instead, and
-   * all kinds are checked. Returns false if the objects are overdue, which also leaves the time to the backoff.
-   */
-  #scheduleRecheck(name: string, remaining: readonly RemainingObjects[], hasFailed: boolean): boolean {
-    const { nowMs } = this.#scope.ctx
-    const sinceMs = this.#pendingDeletions.get(name)?.sinceMs ?? nowMs
-    const kinds = remaining.map(({ resource }) => resource)
-    this.#pendingDeletions.set(name, { sinceMs, kinds: hasFailed ? [] : kinds })
-    if (hasFailed || kinds.length === 0) return true
-    const delayMs = recheckDelayMs(remaining, nowMs - sinceMs)
+  /** Returns false if the objects are overdue, which leaves the time of the next check to the queue's backoff. */
+  #scheduleRecheck(name: string, remaining: readonly RemainingObjects[]): boolean {
+    if (remaining.length === 0) return true
+    const { ctx, options } = this.#scope
+    const waitedMs = Math.max(0, ctx.clusterMs - (this.#sinceMs.get(name) ?? ctx.clusterMs))
+    const delayMs = recheckDelayMs(remaining, waitedMs, options.namespaceRecheckMsMax)
     if (delayMs !== undefined) this.#queue.addAfter(name, delayMs, 'monotonic')
     return delayMs !== undefined
   }
 
   *#deleteAllContent(namespace: string): Flow<NamespaceContentReport> {
-    const recheck = yield* this.#deleteKinds(namespace, this.#pendingDeletions.get(namespace)?.kinds ?? [])
-    if (recheck.remaining.length > 0) return { ...recheck, discoveryFailures: [] }
-    const { resources: served, failures } = yield* discover(this.#scope.client)
+    const { resources: served, failures } = yield* discover(this.#scope.discoveryClient)
     const discoveryFailures = failures.map(({ text }) => text)
     const deletable = served.filter(
       ({ namespaced, verbs }) => namespaced && verbs.includes('delete') && verbs.includes('list')
@@ -137,7 +140,8 @@ class NamespaceController {
     namespace: string,
     kinds: readonly DiscoveredResource[]
   ): Flow<Omit<NamespaceContentReport, 'discoveryFailures'>> {
-    const results = yield* this.#scope.all(kinds.map(resource => this.#deleteKind(namespace, resource)))
+    const results: (RemainingObjects | ApiError)[] = []
+    for (const resource of kinds) results.push(yield* this.#deleteKind(namespace, resource))
     const errors = results.filter(result => 'message' in result)
     return {
       deletionFailures: errors.map(({ message }) => message),
@@ -148,25 +152,26 @@ class NamespaceController {
 
   /** Deletes all objects of one kind in the namespace. Returns the objects that remain, or the error. */
   *#deleteKind(namespace: string, resource: DiscoveredResource): Flow<RemainingObjects | ApiError> {
+    const deleted = yield* this.#deleteObjects(namespace, resource)
+    const listed = deleted.ok ? yield* this.#listMetadata(namespace, resource) : deleted
+    if (listed.ok) return { resource, objects: listed.value }
+    return listed.error.code === 404 || listed.error.code === 405 ? { resource, objects: [] } : listed.error
+  }
+
+  *#deleteObjects(namespace: string, resource: DiscoveredResource): Flow<ApiResult<undefined>> {
     const { client } = this.#scope
-    const before = yield* this.#listMetadata(namespace, resource)
-    if (!before.ok)
-      return before.error.code === 404 || before.error.code === 405 ? { resource, objects: [] } : before.error
-    if (before.value.length === 0) return { resource, objects: [] }
     const deletion = { propagationPolicy: 'Background' }
-    if (resource.verbs.includes('deletecollection')) {
-      const deleted = yield* forEachPage(page =>
+    if (resource.verbs.includes('deletecollection'))
+      return yield* forEachPage(page =>
         client.deleteCollection(resource, { namespace, heads: true, ...page }, deletion)
       )
-      if (!deleted.ok) return deleted.error
-    } else {
-      for (const { metadata } of before.value) {
-        const deleted = yield* client.delete(resource, metadata, deletion)
-        if (!deleted.ok && deleted.error.reason !== 'NotFound') return deleted.error
-      }
+    const listed = yield* this.#listMetadata(namespace, resource)
+    if (!listed.ok) return listed
+    for (const { metadata } of listed.value) {
+      const deleted = yield* client.delete(resource, metadata, deletion)
+      if (!deleted.ok && deleted.error.reason !== 'NotFound') return deleted
     }
-    const after = yield* this.#listMetadata(namespace, resource)
-    return after.ok ? { resource, objects: after.value } : after.error
+    return ok(undefined)
   }
 
   /** Lists the metadata of all objects of one kind. Annotations are dropped because they may be large. */

@@ -50,7 +50,7 @@ export function namespaceConditions(
   report: NamespaceContentReport,
   nowMs: number
 ): readonly Condition[] {
-  const problems = findProblems(withOverduePodsAsFailure(report, nowMs))
+  const problems = findProblems(withoutPods(report, nowMs))
   let changed = false
   const next: Condition[] = (old ?? []).filter(
     ({ type }) => !conditionTypes.some(name => healthyConditions[name].type === type)
@@ -71,13 +71,17 @@ export function namespaceConditions(
   return changed ? next : (old ?? [])
 }
 
-/** As upstream, it is a failure if pods outlive their grace period without a finalizer, for example on a dead node. */
-function withOverduePodsAsFailure(report: NamespaceContentReport, nowMs: number): NamespaceContentReport {
+/**
+ * As upstream, remaining pods are not reported as content. It is a failure if they outlive their grace period without a
+ * finalizer, for example on a dead node.
+ */
+function withoutPods(report: NamespaceContentReport, nowMs: number): NamespaceContentReport {
   const isOverdue = ({ metadata }: ApiObject): boolean =>
     (metadata.finalizers ?? []).length === 0 && (parseTime(metadata.deletionTimestamp ?? '') ?? nowMs) < nowMs
   const pods =
     report.remaining.find(({ resource }) => resource.group === '' && resource.plural === 'pods')?.objects ?? []
-  if (pods.length === 0 || !pods.every(isOverdue)) return report
+  if (pods.length === 0) return report
+  if (!pods.every(isOverdue)) return { ...report, remaining: [] }
   const failure = `unexpected items still remain in namespace: ${pods[0]?.metadata.namespace} for gvr: /v1, Resource=pods`
   return { ...report, deletionFailures: [...report.deletionFailures, failure], remaining: [] }
 }

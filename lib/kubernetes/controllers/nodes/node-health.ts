@@ -143,12 +143,12 @@ export function evictionsPerSecond(
   allZonesDisrupted: boolean,
   nodes: number,
   options: {
-    readonly nodeEvictionPerSecond: number
-    readonly secondaryNodeEvictionPerSecond: number
-    readonly largeClusterNodes: number
+    readonly nodeEvictionRate: number
+    readonly secondaryNodeEvictionRate: number
+    readonly largeClusterSizeThreshold: number
   }
 ): number {
   if (allZonesDisrupted) return 0
-  if (state !== 'PartialDisruption') return options.nodeEvictionPerSecond
-  return nodes > options.largeClusterNodes ? options.secondaryNodeEvictionPerSecond : 0
+  if (state !== 'PartialDisruption') return options.nodeEvictionRate
+  return nodes > options.largeClusterSizeThreshold ? options.secondaryNodeEvictionRate : 0
 }

@@ -25,7 +25,8 @@ export function findFreePodCidr(nodes: Iterable<Node>, family: IpFamily, rangesM
 }
 
 export function startNodeIpam(scope: ControllerScope, nodes: Informer<Node>): void {
-  const recorder = scope.recorder('cidrAllocator')
+  const client = scope.client.withOwnRateLimit()
+  const recorder = scope.recorder('cidrAllocator', client)
   const queue = scope.loop({
     workers: 1, // A single worker ensures that no two nodes get the same CIDR.
     *reconcile(name) {
@@ -41,7 +42,7 @@ export function startNodeIpam(scope: ControllerScope, nodes: Informer<Node>): vo
       const patch = { metadata: { uid: node.metadata.uid }, spec: { podCIDR: podCIDRs[0], podCIDRs } }
       // If the outcome of the patch is indeterminate, retry it here, before the same CIDR can be given to another node.
       for (let attempts = 1; ; attempts++) {
-        const result = yield* scope.client.patch(resources.nodes, node.metadata, patch, { type: 'strategic' })
+        const result = yield* client.patch(resources.nodes, node.metadata, patch, { type: 'strategic' })
         if (result.ok || result.error.definite || attempts === attemptsMax)
           return doneOrRetry(result, 'Invalid', 'Conflict')
       }

@@ -43,6 +43,9 @@ export const nodeLifecycleController: ControllerDefinition = {
 }
 
 const leaseNamespace = 'kube-node-lease'
+const workers = 8
+/** Upstream adds NoExecute taints this often. If a health check takes longer, it uses the zones' earlier rates. */
+const taintPassMs = 100
 /** A busy computer can delay a check by seconds, which is no pause, however short the grace period is. */
 const pauseMsMin = 30_000
 
@@ -88,12 +91,13 @@ class NodeLifecycleController {
   readonly #nodesToUntaint = new Set<string>()
   #allZonesDown = false
   #isCheckingHealth = false
+  #checkStartedMs = 0
   #nextCheckMs = 0
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('node-controller')
-    this.#queue = scope.loop({ workers: 8, reconcile: name => this.#reconcile(name) })
+    this.#queue = scope.loop({ workers, reconcile: name => this.#reconcile(name) })
     this.#nodes = scope.informer({ resource: resources.nodes })
     this.#leases = scope.informer({ resource: resources.leases, namespace: leaseNamespace })
     this.#pods = scope.informer({ resource: resources.pods, indexers: { node: indexers.node } })
@@ -116,8 +120,7 @@ class NodeLifecycleController {
   }
 
   // Checks the health of all nodes periodically, like upstream's monitorNodeHealth. Leases are read only here, so their
-  // frequent renewals cause no extra work. All nodes are checked before any eviction starts, so that the outage of a
-  // whole zone is recognized as such.
+  // frequent renewals cause no extra work.
   *#monitorNodeHealth(): Flow<void> {
     const { ctx, options } = this.#scope
     let lastMs = ctx.clusterMs
@@ -152,19 +155,41 @@ class NodeLifecycleController {
   *#checkHealth(wasPaused = false): Flow<void> {
     if (this.#isCheckingHealth) return
     this.#isCheckingHealth = true
+    this.#checkStartedMs = this.#scope.ctx.clusterMs
     this.#registerNodes()
     const responsive: Node[] = []
     const unresponsive: Node[] = []
     for (const node of this.#nodes.store.values())
       (this.#isHeartbeatOverdue(node, wasPaused) ? unresponsive : responsive).push(node)
-    const nodes = responsive.concat(yield* this.#scope.all(unresponsive.map(node => this.#markNodeUnknown(node))))
-    this.#updateZoneStates(nodes)
+    const unchecked = unresponsive.toReversed()
+    const checkers = unresponsive.slice(0, workers).map(() => this.#markNodes(unchecked))
+    this.#updateZoneStates(responsive.concat(...(yield* this.#scope.all(checkers))))
     this.#isCheckingHealth = false
     this.#checkedStatuses.clear()
     // The cache is read again because a node may have changed during this check. It may not yet show this check's own
     // writes.
     const overdue = new Set(unresponsive)
     for (const node of this.#nodes.store.values()) this.#queueCheckedNode(node, overdue.has(node))
+  }
+
+  /**
+   * Takes unresponsive nodes from the list, and marks each of them and then its pods. As upstream, the nodes of a large
+   * outage therefore become NotReady only as fast as the rate limit lets their pods follow.
+   */
+  *#markNodes(unchecked: Node[]): Flow<Node[]> {
+    const checked: Node[] = []
+    for (let node = unchecked.pop(); node !== undefined; node = unchecked.pop()) {
+      const marked = yield* this.#markNodeUnknown(node)
+      checked.push(marked)
+      if (readyStatus(node) !== 'True' || readyStatus(marked) === 'True') continue
+      const { name = '', uid = '' } = node.metadata
+      this.#queueCheckedNode(marked, true)
+      const message = `Node ${name} status is now: NodeNotReady`
+      this.#recorder.event({ kind: 'Node', name, uid }, 'Normal', 'NodeNotReady', message)
+      const succeeded = yield* this.#markPodsNotReady(marked)
+      if (!succeeded) this.#nodesWithPodsToMark.add(name)
+    }
+    return checked
   }
 
   #queueCheckedNode(node: Node, isUnresponsive: boolean): void {
@@ -224,11 +249,7 @@ class NodeLifecycleController {
     this.#lastStatuses.set(name, status)
     // As upstream, the pods of a node that reports False keep their readiness, even if the node then falls silent.
     if (status === 'True') this.#nodesWithPodsToMark.delete(name)
-    else if (status === 'Unknown' && (lastStatus ?? 'True') === 'True') this.#nodesWithPodsToMark.add(name)
-    if (lastStatus === 'True' && status === 'Unknown') {
-      const message = `Node ${name} status is now: NodeNotReady`
-      this.#recorder.event({ kind: 'Node', name, uid: node.metadata.uid ?? '' }, 'Normal', 'NodeNotReady', message)
-    }
+    else if (status === 'Unknown' && lastStatus === undefined) this.#nodesWithPodsToMark.add(name)
     if (!this.#nodesWithPodsToMark.delete(name) || (yield* this.#markPodsNotReady(node))) return 'done'
     this.#nodesWithPodsToMark.add(name)
     return 'retry'
@@ -343,7 +364,12 @@ class NodeLifecycleController {
     if (!hasReported(node)) return false
     if (hasEvictionTaint(node)) return true
     // The node is queued again when the health check completes.
-    if (zone === undefined || this.#isCheckingHealth) return false
+    if (zone === undefined) return false
+    const passInMs = this.#checkStartedMs + taintPassMs - this.#scope.ctx.clusterMs
+    if (this.#isCheckingHealth && passInMs > 0) {
+      this.#queue.addAfter(node.metadata.name ?? '', passInMs, 'cluster')
+      return false
+    }
     refill(zone, this.#scope.ctx.clusterMs)
     if (zone.perSecond > 0 && zone.tokens >= 1) {
       zone.tokens = 0
@@ -377,7 +403,7 @@ class NodeLifecycleController {
     for (const [name, { ready, failed }] of counts) {
       const notReady = failed.length
       const isSuspended = allDown && notReady > 0
-      const state = computeZoneState(ready, notReady, options.unhealthyZoneFraction)
+      const state = computeZoneState(ready, notReady, options.unhealthyZoneThreshold)
       const perSecond = evictionsPerSecond(state, isSuspended, ready + notReady, options)
       this.#setZoneRate(name, { perSecond, isSuspended, nodeCount: ready + notReady, failed })
     }

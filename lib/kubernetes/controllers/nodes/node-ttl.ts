@@ -35,13 +35,14 @@ export function nextTtl(seconds: number, nodeCount: number): number {
 }
 
 export function startTtlController(scope: ControllerScope, nodes: Informer<Node>): void {
+  const client = scope.client.withOwnRateLimit()
   let seconds = 0
   const queue = scope.loop({
     *reconcile(name) {
       const node = nodes.store.get(name)
       if (node === undefined || hasCurrentTtl(node)) return 'done'
       const patch = { metadata: { annotations: { [ttlAnnotation]: String(seconds) } } }
-      return doneOrRetry(yield* scope.client.patch(resources.nodes, { name }, patch))
+      return doneOrRetry(yield* client.patch(resources.nodes, { name }, patch))
     }
   })
   const hasCurrentTtl = ({ metadata }: Node): boolean => metadata.annotations?.[ttlAnnotation] === String(seconds)

@@ -6,7 +6,7 @@
 // until then.
 
 import { type Attribution, type Flow, sleep } from '../../../runtime/actor/index.js'
-import { type EventRecorder, type Informer, resources, type WorkQueue } from '../../client/index.js'
+import { type ApiClient, type EventRecorder, type Informer, resources, type WorkQueue } from '../../client/index.js'
 import type { Node, Pod, Taint } from '../../kinds/index.js'
 import { isBeingDeleted, objectKey, semanticEqual } from '../../object/index.js'
 import type { ControllerScope, ReconcileResult } from '../controller-framework.js'
@@ -29,6 +29,7 @@ const noExecuteTaintsOf = (node: Node | undefined): readonly Taint[] =>
 
 export class TaintEvictionController {
   readonly #scope: ControllerScope
+  readonly #client: ApiClient
   readonly #recorder: EventRecorder
   readonly #pods: Informer<Pod>
   readonly #nodes: Informer<Node>
@@ -40,10 +41,12 @@ export class TaintEvictionController {
   /** `pods` is indexed by `node`. */
   constructor(scope: ControllerScope, pods: Informer<Pod>, nodes: Informer<Node>) {
     this.#scope = scope
+    this.#client = scope.client.withOwnRateLimit()
     this.#pods = pods
     this.#nodes = nodes
-    this.#recorder = scope.recorder(taintEvictionAuthor)
-    this.#queue = scope.loop({ workers: 8, reconcile: key => this.#reconcile(key) })
+    this.#recorder = scope.recorder(taintEvictionAuthor, this.#client)
+    // Upstream evicts all due pods at the same time.
+    this.#queue = scope.loop({ workers: this.#client.timing.writesInFlightMax, reconcile: key => this.#reconcile(key) })
     const enqueue = (pod: Pod): void => {
       this.#changedPods.add(objectKey(pod.metadata))
       this.#queue.add(objectKey(pod.metadata))
@@ -124,13 +127,13 @@ export class TaintEvictionController {
 
   /** Makes one attempt. Returns the failure, if there is one. */
   *#evict({ metadata }: PendingEviction): Flow<Failure | undefined> {
-    const { client } = this.#scope
+    const client = this.#client
     const found = yield* client.get(resources.pods, metadata, { failsFast: true })
     if (!found.ok) return found.error.reason === 'NotFound' ? undefined : found.error
     const pod = found.value
     if (pod.metadata.uid !== metadata.uid) return undefined
     const failure = yield* markDisruptionTarget(
-      this.#scope,
+      { ctx: this.#scope.ctx, client },
       pod,
       'DeletionByTaintManager',
       'Taint manager: deleting due to NoExecute taint'

@@ -4,8 +4,6 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
-import type { Pod } from '../../kinds/index.js'
-import { isBeingDeleted } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { markDisruptionTarget, markPodFailed } from '../pods/disruption-target-condition.js'
 import { isPodTerminal } from '../pods/pod-status-predicates.js'
@@ -22,6 +20,8 @@ export const podGcController: ControllerDefinition = {
 
 const sweepKey = 'sweep'
 
+const isDeletedConcurrently = ({ why }: PodToCollect): boolean => why === 'terminated' || why === 'out of service'
+
 class PodGcController {
   readonly #scope: ControllerScope
   readonly #pods
@@ -35,34 +35,27 @@ class PodGcController {
     this.#nodes = scope.informer({ resource: resources.nodes })
     this.#queue = scope.loop({ workers: 1, reconcile: () => this.#sweep() })
     this.#queue.add(sweepKey)
-    this.#pods.addHandler({ add: pod => this.#handlePodChange(pod), update: (_, pod) => this.#handlePodChange(pod) })
-    this.#nodes.addHandler({ delete: () => this.#queue.add(sweepKey) })
-  }
-
-  // A terminating pod that was never scheduled triggers a sweep immediately. Otherwise the user who deleted it would
-  // see it hang until the next periodic sweep.
-  #handlePodChange(pod: Pod): void {
-    if (isBeingDeleted(pod) && (pod.spec.nodeName ?? '') === '') this.#queue.add(sweepKey)
   }
 
   *#sweep(): Flow<ReconcileResult> {
-    const { options } = this.#scope
-    this.#scope.addPeriodic(this.#queue, sweepKey, options.podGcPeriodMs, 'cluster')
+    const { options, client } = this.#scope
     yield* this.#verifyNodes()
     const isGone = (name: string): boolean => this.#missingNodes.get(name)?.gone === true
     const toCollect = planPodGc([...this.#pods.store.values()], options.terminatedPodsMax, isGone, name =>
       this.#nodes.store.get(name)
     )
-    const results: boolean[] = []
-    for (const candidate of toCollect) {
-      const why = explainCollection(
-        candidate,
-        this.#nodes.store.get(candidate.pod.spec.nodeName ?? ''),
-        options.terminatedPodsMax
-      )
-      results.push(yield* this.#scope.because(why, this.#forceDelete(candidate)))
+    const collect = (candidate: PodToCollect): Flow<void> => {
+      const node = this.#nodes.store.get(candidate.pod.spec.nodeName ?? '')
+      const why = explainCollection(candidate, node, options.terminatedPodsMax)
+      return this.#scope.because(why, this.#forceDelete(candidate))
     }
-    return results.every(isDeleted => isDeleted) ? 'done' : 'retry'
+    const concurrent = toCollect.filter(isDeletedConcurrently)
+    while (concurrent.length > 0)
+      yield* this.#scope.all(concurrent.splice(0, client.timing.writesInFlightMax).map(collect))
+    for (const candidate of toCollect) if (!isDeletedConcurrently(candidate)) yield* collect(candidate)
+    // A failed deletion waits for the next sweep.
+    this.#scope.addPeriodic(this.#queue, sweepKey, options.podGcPeriodMs, 'cluster')
+    return 'done'
   }
 
   /**
@@ -79,18 +72,13 @@ class PodGcController {
       if (this.#nodes.store.get(name) !== undefined) continue
       const missing = this.#missingNodes.get(name) ?? { sinceMs: ctx.clusterMs, gone: false }
       this.#missingNodes.set(name, missing)
-      const remainingMs = missing.sinceMs + options.orphanQuarantineMs - ctx.clusterMs
-      if (missing.gone) continue
-      if (remainingMs > 0) {
-        this.#queue.addAfter(sweepKey, remainingMs, 'cluster')
-        continue
-      }
+      if (missing.gone || ctx.clusterMs < missing.sinceMs + options.orphanQuarantineMs) continue
       const live = yield* client.get(resources.nodes, { name })
       if (!live.ok && live.error.reason === 'NotFound') missing.gone = true
     }
   }
 
-  *#forceDelete({ pod, why }: PodToCollect): Flow<boolean> {
+  *#forceDelete({ pod, why }: PodToCollect): Flow<void> {
     const { client, ctx } = this.#scope
     if (!isPodTerminal(pod)) {
       const failure =
@@ -99,11 +87,10 @@ class PodGcController {
               phase: 'Failed'
             })
           : yield* markPodFailed(this.#scope, pod)
-      if (failure !== undefined) return false
+      if (failure !== undefined) return
     }
     ctx.log('pod ended', { namespace: pod.metadata.namespace, name: pod.metadata.name, why })
     const deletion = { gracePeriodSeconds: 0, preconditions: { uid: pod.metadata.uid ?? '' } }
-    const result = yield* client.delete(resources.pods, pod.metadata, deletion)
-    return result.ok || result.error.reason === 'NotFound' || result.error.reason === 'Conflict'
+    yield* client.delete(resources.pods, pod.metadata, deletion)
   }
 }

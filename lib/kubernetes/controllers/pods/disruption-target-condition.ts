@@ -6,12 +6,14 @@ import type { Pod, PodStatus } from '../../kinds/index.js'
 import { findCondition, formatTime } from '../../object/index.js'
 import type { ControllerScope } from '../controller-framework.js'
 
+type Writer = Pick<ControllerScope, 'ctx' | 'client'>
+
 /**
  * Sets the DisruptionTarget condition. Returns the error if the write failed and should be retried. A pod that no
  * longer exists counts as a success.
  */
 export function* markDisruptionTarget(
-  scope: ControllerScope,
+  scope: Writer,
   pod: Pod,
   reason: string,
   message: string,
@@ -27,10 +29,10 @@ export function* markDisruptionTarget(
 }
 
 /** Sets the phase to Failed, for a pod that has no kubelet to report a terminal phase. */
-export const markPodFailed = (scope: ControllerScope, pod: Pod): Flow<ApiError | undefined> =>
+export const markPodFailed = (scope: Writer, pod: Pod): Flow<ApiError | undefined> =>
   patchStatus(scope, pod, { phase: 'Failed' })
 
-function* patchStatus(scope: ControllerScope, pod: Pod, status: Partial<PodStatus>): Flow<ApiError | undefined> {
+function* patchStatus(scope: Writer, pod: Pod, status: Partial<PodStatus>): Flow<ApiError | undefined> {
   const { uid, generation } = pod.metadata
   const patch = {
     metadata: { uid },

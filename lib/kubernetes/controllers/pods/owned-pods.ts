@@ -12,7 +12,7 @@ export interface OwnedPodsOptions<T extends ApiObject> {
   readonly kind: string // The kind of the owners, such as `ReplicaSet`.
   readonly owners: Informer<T> // This informer must be indexed by namespace.
   readonly selects: (owner: T, pod: Pod) => boolean
-  readonly queue: WorkQueue
+  readonly queue: Pick<WorkQueue, 'add'>
 }
 
 const orphansByNamespace = (pod: Pod): readonly string[] =>

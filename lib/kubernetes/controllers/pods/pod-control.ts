@@ -1,8 +1,8 @@
 // `PodControl` creates and deletes a workload's pods in batches of concurrent requests, and records an event on the
 // owner for each pod.
 //
-// Creation uses a slow start, like upstream's slowStartBatch. Batches double in size up to `batchMax`, and each is sent
-// only if the previous one succeeded.
+// Creation uses a slow start, like upstream's slowStartBatch. Batches double in size, and each is sent only
+// if the previous one succeeded.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiError, type EventRecorder, isNamespaceTerminating, resources } from '../../client/index.js'
@@ -26,13 +26,6 @@ export interface NewPod {
   readonly spec: Pod['spec']
 }
 
-/**
- * The maximum number of requests in flight. Upstream relies on its client's rate limiter, which delays requests before
- * their timeout starts. Without a limit, requests to a slow server would be rejected or time out, and then be sent
- * again.
- */
-const batchMax = 64
-
 export class PodControl {
   readonly #scope: ControllerScope
   readonly #recorder: EventRecorder
@@ -53,7 +46,7 @@ export class PodControl {
     explain: (index: number) => Why
   ): Flow<PodControlResult> {
     let started = 0
-    for (const size of slowStartBatchSizes(count)) {
+    for (const size of slowStartBatchSizes(count, this.#scope.client.timing.writesInFlightMax)) {
       const offset = started
       const flows = Array.from({ length: size }, (_, index) =>
         this.#createOne(owner, buildPod(offset + index), explain(offset + index))
@@ -73,6 +66,7 @@ export class PodControl {
   /** Deletes the pods with a UID precondition, so that a newer pod with the same name is never deleted. */
   *remove(owner: ApiObject, pods: readonly Pod[], explain: (pod: Pod) => Why): Flow<PodControlResult> {
     const errors: ApiError[] = []
+    const batchMax = this.#scope.client.timing.writesInFlightMax
     for (let offset = 0; offset < pods.length; offset += batchMax) {
       const flows = pods.slice(offset, offset + batchMax).map(pod => this.#removeOne(owner, pod, explain(pod)))
       errors.push(...(yield* this.#scope.all(flows)).filter(error => error !== undefined))
@@ -109,7 +103,7 @@ export class PodControl {
 }
 
 /** Splits `count` into batch sizes that start at 1 and double, up to `batchMax`. */
-export function slowStartBatchSizes(count: number): number[] {
+export function slowStartBatchSizes(count: number, batchMax: number): number[] {
   const batches: number[] = []
   for (let remaining = count, size = 1; remaining > 0; remaining -= size, size = Math.min(2 * size, batchMax))
     batches.push(Math.min(size, remaining))

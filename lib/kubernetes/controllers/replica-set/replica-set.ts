@@ -30,6 +30,7 @@ export const replicaSetController: ControllerDefinition = {
   start: scope =>
     new ReplicasController(scope, {
       component: 'replicaset-controller',
+      workers: scope.options.concurrentReplicasetSyncs,
       resource: resources.replicaSets,
       toReplicaSet: replicaSet => replicaSet
     })
@@ -42,6 +43,7 @@ export const replicationController: ControllerDefinition = {
   start: scope =>
     new ReplicasController(scope, {
       component: 'replication-controller',
+      workers: scope.options.concurrentRcSyncs,
       resource: resources.replicationControllers,
       toReplicaSet: asReplicaSet
     })
@@ -49,6 +51,7 @@ export const replicationController: ControllerDefinition = {
 
 interface KindAdapter<T extends ApiObject> {
   readonly component: string
+  readonly workers: number
   readonly resource: Resource<T>
   readonly toReplicaSet: (object: T) => ReplicaSet
 }
@@ -68,7 +71,11 @@ class ReplicasController<T extends ApiObject> {
     this.#adapter = adapter
     const { component, resource, toReplicaSet } = adapter
     this.#podControl = new PodControl(scope, scope.recorder(component))
-    this.#queue = scope.loop({ reconcile: key => this.#reconcile(key) })
+    this.#queue = scope.loop({
+      workers: adapter.workers,
+      objectOf: key => this.#owners.store.get(key),
+      reconcile: key => this.#reconcile(key)
+    })
     this.#owners = scope.informer<T>({
       resource,
       indexers: { namespace: indexers.namespace, controller: indexers.controller }

@@ -58,7 +58,11 @@ class ResourceQuotaController {
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
-    this.#queue = scope.loop({ backOffMaxMs: discoveryIntervalMs, reconcile: key => this.#recount(key) })
+    this.#queue = scope.loop({
+      workers: scope.options.concurrentResourceQuotaSyncs,
+      backOffMaxMs: discoveryIntervalMs,
+      reconcile: key => this.#recount(key)
+    })
     const enqueue = ({ metadata }: ResourceQuota): void => this.#queue.add(`${metadata.namespace}/${metadata.name}`)
     const quotas = scope.informer({ resource: resources.resourceQuotas, resyncMs: recountIntervalMs })
     this.#claims = new ExtendedResourceClaims(scope, quotas.store, enqueue)
@@ -122,7 +126,7 @@ class ResourceQuotaController {
   /** Computes the usage for each limit. A limit on a kind that is not served gets no entry. */
   *#count(quota: ResourceQuota): Flow<UsageCount> {
     const limitNames = Object.keys(quota.spec.hard ?? {})
-    const discovery = yield* discover(this.#scope.client, group =>
+    const discovery = yield* discover(this.#scope.discoveryClient, group =>
       limitNames.some(name => kindForQuotaResource(name).group === group)
     )
     const kinds = discovery.resources.filter(

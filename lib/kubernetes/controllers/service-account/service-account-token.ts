@@ -38,6 +38,7 @@ class ServiceAccountTokenController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     const secrets = scope.reconcileEach({
+      workers: scope.options.concurrentServiceaccountTokenSyncs,
       resource: resources.secrets,
       fieldSelector: `type=${tokenSecretType}`,
       filter: secret => !isBeingDeleted(secret),

@@ -21,13 +21,18 @@ export const serviceAccountController: ControllerDefinition = {
 
 class ServiceAccountController {
   readonly #scope: ControllerScope
+  readonly #publisherClient
   readonly #namespaces
   readonly #accounts
   readonly #rootCaConfigMaps
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
-    const queue = scope.loop({ reconcile: key => this.#reconcile(key) })
+    const queue = scope.loop({
+      objectOf: name => this.#namespaces.store.get(name),
+      reconcile: key => this.#reconcile(key)
+    })
+    this.#publisherClient = scope.client.withOwnRateLimit()
     const enqueueNamespace = ({ metadata }: { readonly metadata: { readonly namespace?: string } }): void =>
       queue.add(metadata.namespace ?? '')
     this.#namespaces = scope.informer({ resource: resources.namespaces })
@@ -67,8 +72,8 @@ class ServiceAccountController {
   }
 
   *#publishRootCa(name: string): Flow<boolean> {
-    const { client, options } = this.#scope
-    const { rootCaPem } = options
+    const client = this.#publisherClient
+    const { rootCaPem } = this.#scope.options
     const existing = this.#rootCaConfigMaps.store.get(`${name}/${rootCaConfigMapName}`)
     const data = { [rootCaKey]: rootCaPem }
     const hasDescription = (existing?.metadata.annotations?.[descriptionAnnotation] ?? '') !== ''

@@ -71,7 +71,11 @@ class StatefulSetController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('statefulset-controller')
-    this.#queue = scope.loop({ reconcile: key => this.#reconcile(key) })
+    this.#queue = scope.loop({
+      workers: scope.options.concurrentStatefulsetSyncs,
+      objectOf: key => this.#sets.store.get(key),
+      reconcile: key => this.#reconcile(key)
+    })
     this.#sets = scope.informer({ resource: resources.statefulSets, indexers: { namespace: indexers.namespace } })
     this.#claims = scope.informer({ resource: resources.persistentVolumeClaims })
     this.#history = new RevisionHistory<StatefulSet>(scope, resources.statefulSets, 'controller.kubernetes.io/hash')
@@ -174,7 +178,7 @@ class StatefulSetController {
     })
     for (const phase of phases) {
       const remaining = [...phase]
-      for (const size of slowStartBatchSizes(remaining.length)) {
+      for (const size of slowStartBatchSizes(remaining.length, this.#scope.client.timing.writesInFlightMax)) {
         const results = yield* this.#scope.all(remaining.splice(0, size).map(step => this.#executeStep(set, step)))
         if (!results.every(Boolean)) return false
       }

@@ -44,6 +44,7 @@ export const storageVersionMigrator: ControllerDefinition = {
   gate: 'StorageVersionMigrator',
   startTriggers: [{ resource: resources.storageVersionMigrations }],
   alsoStarts: [],
+  rateFactors: { qps: 20, burst: 100 },
   start: scope => new Migrator(scope)
 }
 

@@ -28,6 +28,8 @@ export const volumeAttacher: ControllerDefinition = {
   start: scope => new VolumeAttacher(scope)
 }
 
+const retryLimits = { backOffBaseMs: 500, backOffMaxMs: 122_000 }
+
 class VolumeAttacher {
   readonly #scope: ControllerScope
   readonly #recorder: EventRecorder
@@ -56,7 +58,7 @@ class VolumeAttacher {
     this.#scope = scope
     this.#recorder = scope.recorder('attachdetach-controller')
     this.#blockedPods = new BlockedPods(scope.holds)
-    this.#queue = scope.loop({ reconcile: name => this.#syncVolume(name) })
+    this.#queue = scope.loop({ ...retryLimits, reconcile: name => this.#syncVolume(name) })
     this.#nodeQueue = scope.loop({ reconcile: name => this.#syncNodeStatus(name) })
     const claimKeysOf = (pod: Pod): readonly string[] =>
       claimNamesOf(pod).map(name => `${pod.metadata.namespace}/${name}`)

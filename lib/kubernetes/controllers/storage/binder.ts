@@ -40,8 +40,14 @@ class VolumeBinder {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('persistentvolume-controller')
-    const claimQueue = scope.loop({ reconcile: key => this.#syncClaim(key) })
-    const volumeQueue = scope.loop({ reconcile: key => this.#syncVolume(key) })
+    const { binderRetryMs } = scope.options
+    const options = { workers: 1, backOffBaseMs: binderRetryMs, backOffMaxMs: binderRetryMs }
+    const claimQueue = scope.loop({
+      ...options,
+      objectOf: key => this.#claims.store.get(key),
+      reconcile: key => this.#syncClaim(key)
+    })
+    const volumeQueue = scope.loop({ ...options, reconcile: key => this.#syncVolume(key) })
     this.#claimQueue = claimQueue
     this.#volumeQueue = volumeQueue
     this.#claims = scope.informer({ resource: resources.persistentVolumeClaims })

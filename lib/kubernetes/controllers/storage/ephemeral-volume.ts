@@ -26,7 +26,10 @@ class EphemeralVolumeController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('ephemeral_volume')
-    const queue = scope.loop({ reconcile: key => this.#reconcile(key) })
+    const queue = scope.loop({
+      workers: scope.options.concurrentEphemeralvolumeSyncs,
+      reconcile: key => this.#reconcile(key)
+    })
     this.#pods = scope.informer({ resource: resources.pods })
     this.#claims = scope.informer({ resource: resources.persistentVolumeClaims })
     const enqueue = (pod: Pod): void => {

@@ -4,6 +4,7 @@
 // Every unknown, unsupported or invalid field is reported with its path. If there are no errors, every setting in the
 // file takes effect.
 
+import type { RateLimit } from '../../client/index.js'
 import { defaultGates } from '../../feature-gates/index.js'
 import { ConfigReader } from '../../object/index.js'
 import type { UserPlugin } from '../extenders/call-user-plugin.js'
@@ -14,6 +15,7 @@ import { type ProfileDefaults, profileOf } from './parse-profile.js'
 import { defaultSchedulerName, type SchedulerProfile } from './profile.js'
 
 export interface SchedulerSettings {
+  readonly rateLimit: Partial<RateLimit>
   readonly profiles: readonly SchedulerProfile[]
   readonly extenders: readonly ExtenderSettings[]
   readonly backOff: BackOffLimits
@@ -50,7 +52,9 @@ export function parseSchedulerSettings(
   if (fields.raw('kind') !== 'KubeSchedulerConfiguration') fields.fault('kind', 'must be KubeSchedulerConfiguration')
   const percentage = fields.whole('percentageOfNodesToScore', 0, { min: 0, max: 100 })
   const { extenders, ignored } = extendersOf(fields)
+  const connection = fields.map('clientConnection')
   const settings = {
+    rateLimit: rateLimitOf(connection),
     profiles: profilesOf(fields, { percentage, ignored, gates, userPlugins: plugins.map(placeholderOf) }),
     extenders,
     backOff: backOffOf(fields),
@@ -60,7 +64,6 @@ export function parseSchedulerSettings(
   fields.fixed('delayCacheUntilActive', [false], 'is not supported')
   fields.fixed('enableProfiling', [true], builtInMessage)
   fields.fixed('enableContentionProfiling', [true], builtInMessage)
-  const connection = fields.map('clientConnection')
   for (const [name, value] of Object.entries(connectionDefaults)) connection.fixed(name, [value], builtInMessage)
   connection.end()
   fields.end()
@@ -70,9 +73,15 @@ export function parseSchedulerSettings(
 const connectionDefaults = {
   kubeconfig: '',
   acceptContentTypes: '',
-  contentType: 'application/vnd.kubernetes.protobuf',
-  qps: 50,
-  burst: 100
+  contentType: 'application/vnd.kubernetes.protobuf'
+}
+
+/** Returns only what is set. As upstream, 0 selects the default, and a negative rate lifts the limit. */
+function rateLimitOf(connection: ConfigReader): Partial<RateLimit> {
+  const qps = connection.raw('qps') ?? 0
+  const burst = connection.whole('burst', 0, { min: 0, max: 2 ** 31 - 1 })
+  if (!Number.isFinite(qps)) connection.fault('qps', 'must be a number')
+  return { ...(qps !== 0 && { qps: qps as number }), ...(burst !== 0 && { burst }) }
 }
 
 function profilesOf(fields: ConfigReader, defaults: Omit<ProfileDefaults, 'schedulerName'>): SchedulerProfile[] {

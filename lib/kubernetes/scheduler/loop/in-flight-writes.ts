@@ -1,33 +1,39 @@
-// Counts the scheduler's unfinished API writes, so that the scheduling loop can pause while the API server is behind.
+// Counts the scheduler's unfinished API writes, so that the scheduling loop can wait for them.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { ClientContext } from '../../client/index.js'
 
-const writesMax = 64
-
 export class InFlightWrites {
   readonly #ctx: ClientContext
-  #count = 0
+  readonly #writesMax: number
+  readonly #counts = { background: 0, blocking: 0 }
 
-  constructor(ctx: ClientContext) {
+  constructor(ctx: ClientContext, writesMax: number) {
     this.#ctx = ctx
+    this.#writesMax = writesMax
   }
 
   get isFull(): boolean {
-    return this.#count >= writesMax
+    return this.#counts.blocking > 0 || this.#counts.background >= this.#writesMax
   }
 
   /** Starts the write at once, even above the limit. The limit only delays further scheduling decisions. */
   start(write: Flow<void>): void {
-    this.#count++
-    this.#ctx.run(this.#track(write))
+    this.#counts.background++
+    this.#ctx.run(this.#track(write, 'background'))
   }
 
-  *#track(write: Flow<void>): Flow<void> {
+  /** Starts a write that upstream makes within the scheduling cycle, so that the next pod waits for it. */
+  startBlocking(write: Flow<void>): void {
+    this.#counts.blocking++
+    this.#ctx.run(this.#track(write, 'blocking'))
+  }
+
+  *#track(write: Flow<void>, kind: 'background' | 'blocking'): Flow<void> {
     try {
       yield* write
     } finally {
-      this.#count--
+      this.#counts[kind]--
     }
   }
 }

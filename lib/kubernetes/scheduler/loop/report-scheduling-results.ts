@@ -30,8 +30,9 @@ export class PodReporter {
     this.#ctx = ctx
     this.#client = client
     this.#core = core
+    const eventClient = client.withOwnRateLimit()
     this.#recorders = new Map(
-      schedulerNames.map(component => [component, new EventRecorder(ctx, client, { component })])
+      schedulerNames.map(component => [component, new EventRecorder(ctx, eventClient, { component })])
     )
   }
 

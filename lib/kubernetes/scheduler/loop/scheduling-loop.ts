@@ -71,7 +71,7 @@ export class SchedulingLoop {
     this.#ctx = ctx
     this.#client = client
     this.#core = core
-    this.#writes = new InFlightWrites(ctx)
+    this.#writes = new InFlightWrites(ctx, client.timing.writesInFlightMax)
     this.#schedulerNames = schedulerNames
     this.#reporter = new PodReporter(ctx, client, core, schedulerNames, (pod, message, causes) => {
       this.#holds?.reportError(pod, message, causes)
@@ -158,7 +158,7 @@ export class SchedulingLoop {
     reporter.recorderFor(pod).event(pod.pod, 'Warning', 'FailedScheduling', message)
     this.#holds?.reportUnschedulable(decision)
     const status = reporter.buildUnschedulablePatch(decision)
-    if (status !== undefined) writes.start(reporter.patchStatus(pod, status))
+    if (status !== undefined) writes.startBlocking(reporter.patchStatus(pod, status))
     if (idleClaim !== undefined) writes.start(deallocateClaim(this.#ctx, this.#client, idleClaim, decision.isLeftOver))
     for (const other of demoted) writes.start(reporter.patchStatus(other, { nominatedNodeName: '' }))
     for (const victim of victims) writes.start(this.#evictor.evict(victim, pod, nominatedNodeName ?? ''))

@@ -89,7 +89,7 @@ function lastingHolds(history: History, timeOf: (record: Recorded) => number): H
     const { entry } = record
     if (entry.type === 'write' && entry.changes.includes('deleted'))
       for (const holds of open.values()) end(holds, entry.object, record)
-    if (entry.type !== 'hold') continue
+    if (entry.type !== 'hold' || entry.line !== undefined) continue
     const holds = open.get(entry.holder) ?? new Map<string, Hold>()
     open.set(entry.holder, holds)
     if (generalize(holds.get(entry.object)?.entry.text ?? '') === generalize(entry.text) && entry.text !== '') continue

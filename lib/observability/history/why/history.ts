@@ -101,11 +101,20 @@ export class History {
     const removal = this.changesOf(object).findLast(
       change => isWrite(change) && change.entry.changes.includes('deleted')
     )
-    const latest = new Map((this.#holds.get(object) ?? []).map(hold => [hold.entry.holder, hold]))
+    const latest = new Map(
+      (this.#holds.get(object) ?? []).map(hold => [`${hold.entry.holder} ${hold.entry.line}`, hold])
+    )
     return [...latest.values()].filter(
       ({ entry, position }) =>
         entry.text !== '' && position > Math.max(this.#holderStarts.get(entry.holder) ?? -1, removal?.position ?? -1)
     )
+  }
+
+  /** Returns the holds of the objects that wait for a component's rate limit. */
+  throttledBy(holder: string): Recorded<HoldEntry>[] {
+    const isThrottled = ({ entry }: Recorded<HoldEntry>): boolean => entry.holder === holder && entry.line !== undefined
+    const objects = [...this.#holds].filter(([, holds]) => holds.some(isThrottled))
+    return objects.flatMap(([object]) => this.holdsOn(object).filter(isThrottled))
   }
 
   stallsOf(client: string): readonly Recorded<StallEntry>[] {

@@ -6,6 +6,7 @@ import { type ClusterView, findObstacle } from './availability.js'
 import type { Fault } from './fault-spans.js'
 import { type Change, isWrite, type ObjectState, type Recorded, type Write } from './history.js'
 import { actorOf, describeActor, fillIn, nodeNamed, parseObjectName } from './names.js'
+import { describeLine, nearestInLine } from './rate-limits.js'
 import { needsOf } from './responsibility.js'
 import { describeChange, toSentence } from './sentences.js'
 
@@ -44,7 +45,7 @@ function waitingOf(view: ClusterView, object: string, subject: string): { found:
   const state = stateOf(view, object)
   const node = state?.node === undefined ? undefined : nodeNamed(state.node)
   const nodeState = node === undefined ? undefined : stateOf(view, node)
-  const holds = holdsOn(view, object, state?.node).filter(
+  const holds = nearestInLine(holdsOn(view, object, state?.node)).filter(
     ({ entry }) => findObstacle(view, entry.holder, undefined) === undefined
   )
   const blocked = new Set<string>()
@@ -59,7 +60,7 @@ function waitingOf(view: ClusterView, object: string, subject: string): { found:
   }
   for (const record of holds.filter(({ entry }) => !blocked.has(entry.holder))) {
     const { holder, text, causes = [], author = describeActor(record.address) } = record.entry
-    const sentence = toSentence(`${author} ${fillIn(text, object, subject)}`)
+    const sentence = toSentence(`${author} ${fillIn(text, object, subject)}${describeLine(history, record)}`)
     found.push({ object, text: sentence, component: holder, faults: [], hold: { record, causes } })
     waitsFor.push(...(record.entry.waitsFor ?? []))
   }

@@ -140,6 +140,7 @@ export interface ReportOptions {
   readonly patienceMs?: number | undefined
   readonly hasRealContainers?: boolean
   readonly hasMocks?: boolean
+  readonly hasQuickTiming?: boolean
   /** Whether the operator is a Go program that was built without `-cover`. */
   readonly lacksCoverFlag?: boolean
   /** Returns the replay command and the file paths for a finding. */
@@ -244,6 +245,7 @@ function notTriedOf({ plans, rejectedFields, rights }: ExplorationResult, option
     options.lacksCoverFlag === true && 'how much of the operator ran (go build -cover)',
     !hasRealContainers && 'whether pods have their Secrets and ConfigMaps (--runtime runc)',
     options.hasMocks === true && 'whether a mock fails calls, unless an isolated operator gets a 5xx over plain HTTP/1',
+    options.hasQuickTiming === true && 'Kubernetes’ rate limits and delays (the cluster has quick timing)',
     `what the operator does after more than ${formatDuration(Math.min(patienceMs, usualTimerMsMax))} of idle time`,
     !isAboutFields && 'failures of periodic reads or of calls to the application'
   ].filter(text => text !== false)

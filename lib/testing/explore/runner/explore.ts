@@ -303,6 +303,7 @@ async function runAndBuildReport(
       patienceMs: rest.patienceMs,
       hasRealContainers: rest.cluster?.runtime === 'runc',
       hasMocks: hasMocks(options),
+      hasQuickTiming: rest.cluster?.timing !== 'kubernetes',
       lacksCoverFlag: !collector.isInstrumented && isGoBinary(program),
       selection: commandLine.isListOnly === true ? 'list' : selectionOf(rest.plans),
       artifactsOf: finding => ({

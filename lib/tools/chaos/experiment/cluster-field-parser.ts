@@ -4,7 +4,13 @@
 import { parseVersion } from '../../../kubernetes/feature-gates/index.js'
 import { type ConfigReader, isMap } from '../../../kubernetes/object/index.js'
 import { leaderElectionError, storeTimingError } from '../../../kubernetes/topology/index.js'
-import { type ClusterOption, type ClusterOptionName, clusterOptions, durationRangesMs } from './cluster-options.js'
+import {
+  type ClusterOption,
+  type ClusterOptionName,
+  clusterOptions,
+  durationRangesMs,
+  type Range
+} from './cluster-options.js'
 import { type Experiment, type ExperimentClusterConfig, ExperimentError, formatProblemAt } from './experiment.js'
 import { findServerFields } from './server-fields.js'
 import { readDuration } from './value-parsers.js'
@@ -57,7 +63,7 @@ function findWrittenName(fields: ConfigReader, first: string, second: string): s
 }
 
 function readValue(fields: ConfigReader, name: string, { type }: ClusterOption): unknown {
-  if (typeof type === 'object') return 'min' in type ? fields.whole(name, type.min, type) : fields.text(name, type)
+  if (typeof type === 'object') return 'min' in type ? readNumber(fields, name, type) : fields.text(name, type)
   const value = fields.raw(name)
   if (type !== 'version')
     return plainTypes[type][0](value) ? value : fields.fault(name, `must be ${plainTypes[type][1]}`)
@@ -66,6 +72,13 @@ function readValue(fields: ConfigReader, name: string, { type }: ClusterOption):
   } catch (error) {
     return fields.fault(name, (error as Error).message)
   }
+}
+
+function readNumber(fields: ConfigReader, name: string, range: Range): unknown {
+  if (!range.isFractional) return fields.whole(name, range.min, range)
+  const value = fields.raw(name)
+  if (typeof value === 'number' && value >= range.min && value <= range.max) return value
+  return fields.fault(name, `must be a number from ${range.min} to ${range.max}`)
 }
 
 /**

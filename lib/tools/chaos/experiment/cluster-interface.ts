@@ -6,7 +6,7 @@ import type { Fault, FaultList, FaultTopology, Injected, TopologyQuery } from '.
 import type { ApiResult, WatchEvent } from '../../../kubernetes/client/index.js'
 import type { Pod } from '../../../kubernetes/kinds/index.js'
 import type { ApiObject } from '../../../kubernetes/object/index.js'
-import type { NewController } from '../../../kubernetes/topology/index.js'
+import type { NewController, TimingName } from '../../../kubernetes/topology/index.js'
 import type { ComponentState, Explanation } from '../../../observability/history/why/index.js'
 import type { ActorFacts, ActorInspection } from '../../../runtime/actor/index.js'
 import type { CallsRecord, HistoryRecord } from '../../../runtime/trace/index.js'
@@ -17,6 +17,7 @@ export interface ExperimentHost {
   readonly name: 'threads' | 'simulator'
   /** True if the user wants the report to quote what containers printed, which can hold Secrets. */
   readonly showsContainerOutput?: boolean | undefined
+  readonly timing: TimingName
   /** Returns the host's time, which is real or virtual. `advanceClock` does not move it. */
   nowMs(): number
   /** Returns `nowMs` without the time that `passTime` let pass. This is present if `passTime` is. */

@@ -1,6 +1,7 @@
 // The options of `startCluster`, as an experiment's `cluster` accepts them. The build fails if an option has no row
 // here.
 
+import { mapManagerFlags } from '../../../kubernetes/manager-flags/index.js'
 import { isMap } from '../../../kubernetes/object/index.js'
 import {
   electionTimeoutRangeMs,
@@ -28,9 +29,10 @@ export interface ClusterOption {
   readonly hostAccess?: string | ((value: unknown) => string | undefined)
 }
 
-interface Range {
+export interface Range {
   readonly min: number
   readonly max: number
+  readonly isFractional?: true
 }
 
 const nonNegativeRange = { min: 0, max: Number.MAX_SAFE_INTEGER }
@@ -55,6 +57,7 @@ export const clusterOptions = {
   stores: { type: { min: 1, max: 7 }, simulator: 'always' },
   apiservers: { type: { min: 1, max: 3 }, simulator: 'always' },
   controllerManagers: { type: { min: 0, max: 3 }, simulator: 'always' },
+  ...mapManagerFlags(({ description: _, default: _default, ...type }) => ({ type, simulator: 'always' as const })),
   schedulers: { type: { min: 0, max: 3 }, simulator: 'always' },
   leaderElectLeaseDurationMs: { type: leaderElectionRangeMs, simulator: 'always' },
   leaderElectRenewDeadlineMs: { type: leaderElectionRangeMs, simulator: 'always' },

@@ -4,6 +4,7 @@
 // However the run ends, it first ends the faults, commands and controllers that it started.
 
 import type { FaultRecord } from '../../../faults/index.js'
+import { timingWarnings } from '../../../kubernetes/health/index.js'
 import { formatDuration } from '../../../runtime/std/index.js'
 import { type ProbeReport, plainClock, type RunClock, toClusterMs } from '../probe/index.js'
 import { ExperimentApiClient } from './api-client.js'
@@ -192,6 +193,7 @@ export class ExperimentRun {
     const { bounds, doubts } = this.#checkBounds(errors.length > 0 ? [] : probes)
     const steps = flattenSteps(this.#experiment.steps)
     const warnings = [
+      ...timingWarnings(host.timing),
       ...this.#installWarnings,
       ...controllers.warnings,
       ...controllerFailures,

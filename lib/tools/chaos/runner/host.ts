@@ -101,7 +101,7 @@ export async function withHost<R>(options: ClusterControls, use: (host: Experime
 
 function createHost(
   connections: readonly ApiConnection[],
-  { kubeconfig, timeScale }: ClusterStatus,
+  { kubeconfig, timeScale, timing }: ClusterStatus,
   options: ClusterControls
 ): ExperimentHost {
   const { control, advanceClock, directory, headers = {} } = options
@@ -114,6 +114,7 @@ function createHost(
     name: 'threads',
     showsContainerOutput: options.showsContainerOutput,
     timeScale,
+    timing,
     nowMs: () => performance.now(),
     followFacts: options.followFacts,
     clusterMs: options.clusterMs,

@@ -3,6 +3,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { timingWarnings } from '../../../kubernetes/health/index.js'
 import { violationFindings } from '../../findings/index.js'
 import {
   checkProbeBounds,
@@ -73,6 +74,7 @@ export class LiveRun {
   /** The first bound of a probe whose result could be another for a real client, with the reason. */
   #undecidedBound: string | undefined
   rounds = 0
+  #timingWarnings: readonly string[] = []
   #startedMs = performance.now()
   #injectedMs = 0 // The time spent injecting faults in earlier rounds.
   #injecting = { sinceMs: 0, forMs: 0 }
@@ -104,7 +106,7 @@ export class LiveRun {
         warning => `${probe.name}: ${warning}`
       )
     )
-    return [...this.injector.warnings, ...probeWarnings]
+    return [...this.#timingWarnings, ...this.injector.warnings, ...probeWarnings]
   }
 
   get #hasFailed(): boolean {
@@ -258,6 +260,7 @@ export class LiveRun {
   async #runRound(kinds: readonly string[], forMs: number, seed: number): Promise<void> {
     const { target, isChecked, signal, onProgress, onVerdict, onCleanupError } = this.#options
     const status = await fetchClusterStatus(target)
+    this.#timingWarnings = timingWarnings(status.timing)
     const plan = planLiveFaults(seed, kinds, faultTargetsOf(status), { forMs, scale: status.timeScale })
     if (!isChecked) return this.#inject(plan, forMs, undefined)
     const nodes = status.machines.filter(({ name }) => name.startsWith('worker-')).length

@@ -436,9 +436,9 @@ t.test('two components can record an event about one object in the same millisec
   t.equal(history.all<Event>(resources.events).length, 2)
 })
 
-t.test('a burst of events about many objects is recorded completely, and in order for each object', async t => {
+t.test('a burst of events is recorded in order, and those beyond a queue of 1,000 are dropped', async t => {
   const { world, history, apiservers } = startCluster(61)
-  const scheduled = Array.from({ length: 1100 }, (_, index) => `p${index}`)
+  const scheduled = Array.from({ length: 900 }, (_, index) => `p${index}`)
   const pulled = scheduled.slice(0, 100)
   let recorder: EventRecorder | undefined
   world.client.perform(ctx => {
@@ -446,16 +446,12 @@ t.test('a burst of events about many objects is recorded completely, and in orde
     const objectRef = { apiVersion: 'v1', kind: 'Pod', namespace: 'default' }
     for (const name of scheduled) recorder.event({ ...objectRef, name }, 'Normal', 'Scheduled', 'it has a node')
     for (const name of pulled) recorder.event({ ...objectRef, name }, 'Normal', 'Pulled', 'it has an image')
+    for (const name of pulled) recorder.event({ ...objectRef, name }, 'Normal', 'Started', 'it runs')
   })
   const storedEvents = (): readonly Event[] => history.all<Event>(resources.events)
-  for (
-    let attemptsRemaining = 100;
-    storedEvents().length < scheduled.length + pulled.length && attemptsRemaining > 0;
-    attemptsRemaining--
-  )
-    world.run(world.nowMs + 500)
-  t.equal(storedEvents().length, scheduled.length + pulled.length)
-  t.equal(recorder?.dropped, 0)
+  world.run(world.nowMs + 50_000)
+  t.equal(storedEvents().length + recorder.dropped, scheduled.length + 2 * pulled.length)
+  t.ok([1000, 1001].includes(storedEvents().length), 'the first one may be sent before the queue fills')
   const revisionOf = new Map(
     storedEvents().map(({ involvedObject, reason, metadata }) => [
       `${involvedObject.name} ${reason}`,

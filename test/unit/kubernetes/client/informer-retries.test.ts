@@ -112,13 +112,17 @@ t.test('the back-off starts over only after two minutes without a failure', asyn
   }
 })
 
-t.test('a watch that gets 429 is retried without a list, at most 10 s later', async t => {
-  const { lists, watchesMs, hooks, wait } = start()
-  hooks.rejectWatch = () => rejection(429, 'TooManyRequests')
-  wait(60)
-  checkPauses(t, watchesMs, [0.8, 1.6, 3.2, 5, 5, 5])
-  t.equal(lists.length, 1)
-})
+for (const [timing, pauses] of [
+  [{}, [0.8, 1.6, 3.2, 6.4, 12.8, 25.6, 30, 30]],
+  [{ informerBackOffMsMax: 5_000 }, [0.8, 1.6, 3.2, 5, 5, 5]]
+])
+  t.test(`a watch that gets 429 is retried without a list, after up to ${pauses.at(-1)} s and a jitter`, async t => {
+    const { lists, watchesMs, hooks, wait } = start({ timing })
+    hooks.rejectWatch = () => rejection(429, 'TooManyRequests')
+    wait(230)
+    checkPauses(t, watchesMs, pauses)
+    t.equal(lists.length, 1)
+  })
 
 t.test('a watch obeys Retry-After ten times before it backs off', async t => {
   const { watchesMs, hooks, wait } = start()

@@ -118,3 +118,15 @@ t.test('no added key is lost, and no key is processed twice at the same time', a
     { seed: 1 }
   )
 })
+
+t.test('the retries of all keys share a limit of 10 a second, after a burst of 100', async t => {
+  const clocks = clocksAt()
+  const queue = new WorkQueue(clocks)
+  for (let index = 0; index < 150; index++) queue.addRateLimited(`k${index}`)
+  const sizes = [10, 1_000, 4_000].map(stepMs => {
+    clocks.nowMs += stepMs
+    queue.wake()
+    return queue.size
+  })
+  t.strictSame(sizes, [100, 110, 150])
+})

@@ -128,11 +128,10 @@ t.test('a blocked namespace deletion removes the objects that it can and retries
     wait(60_000)
     cluster.history.requests = []
     wait(60_000)
-    const requestCount = cluster.history.requests.filter(request => request.includes('/namespaces/default')).length
-    t.ok(
-      requestCount <= 50,
-      `${failure?.what ?? 'a finalizer'}: there are at most 50 requests a minute (actual: ${requestCount})`
-    )
+    const sweeps = cluster.history.requests.filter(request => /^DELETE .*default\/secrets/.test(request)).length
+    // Upstream waits 8 s for a finalizer, and backs off to a minute after failures.
+    const expected = failure === undefined ? [7, 8] : [1]
+    t.ok(expected.includes(sweeps), `${failure?.what ?? 'a finalizer'}: there are ${sweeps} sweeps a minute`)
     t.strictSame([cluster.all(resources.secrets), cluster.all(resources.namespaces).length], [[], 3])
     if (failure !== undefined) t.match(problemOf('namespace-controller'), /^cannot empty namespace default: .*no$/)
     cluster.history.intercept = undefined

@@ -54,14 +54,14 @@ t.test(
 )
 
 t.test('the conditions of a terminating namespace report the remaining objects and finalizers', async t => {
-  const podKind = { ...resources.pods, verbs: [] }
-  const podWithFinalizer = { ...pod('p'), metadata: { name: 'p', finalizers: ['example.com/hold'] } }
+  const kind = { ...resources.secrets, verbs: [] }
+  const held = { metadata: { name: 'p', finalizers: ['example.com/hold'] } }
   const withContent = namespaceConditions(
     undefined,
     {
       discoveryFailures: [],
       deletionFailures: [],
-      remaining: [{ resource: podKind, objects: [pod('a'), podWithFinalizer] }]
+      remaining: [{ resource: kind, objects: [{ metadata: { name: 'a' } }, held] }]
     },
     nowMs
   )
@@ -70,7 +70,7 @@ t.test('the conditions of a terminating namespace report the remaining objects a
     {
       status: 'True',
       reason: 'SomeResourcesRemain',
-      message: 'Some resources are remaining: pods. has 2 resource instances'
+      message: 'Some resources are remaining: secrets. has 2 resource instances'
     }
   )
   t.hasStrict(
@@ -99,17 +99,24 @@ t.test('the conditions of a terminating namespace report the remaining objects a
   )
 })
 
-t.test('a terminating namespace is polled quickly for ten seconds, and then as seldom as upstream', async t => {
+t.test('the conditions of a terminating namespace leave out its stopping pods, as upstream does', async t => {
+  const remaining = [{ resource: resources.pods, objects: [pod('a')] }]
+  const conditions = namespaceConditions(undefined, { discoveryFailures: [], deletionFailures: [], remaining }, nowMs)
+  t.strictSame([...new Set(conditions.map(({ status }) => status))], ['False'])
+})
+
+t.test('a terminating namespace is checked again after half the time that its objects may need', async t => {
   const stopping = { deletionGracePeriodSeconds: 30 }
   const held = { finalizers: ['example.com/hold'] }
-  for (const [metadata, waitedMs, expected] of [
-    [stopping, 0, 20],
-    [stopping, 4_000, 1_000],
-    [stopping, 9_500, 500],
-    [stopping, 10_000, 16_000],
-    [stopping, 30_000, undefined],
-    [{ ...stopping, ...held }, 30_000, 8_000],
-    [held, 10_000, 8_000]
+  const unlimited = Number.POSITIVE_INFINITY
+  for (const [metadata, waitedMs, firstMsMax, expected] of [
+    [stopping, 0, unlimited, 16_000],
+    [stopping, 30_000, unlimited, undefined],
+    [{ ...stopping, ...held }, 30_000, unlimited, 8_000],
+    [held, 0, unlimited, 8_000],
+    [stopping, 0, 20, 20],
+    [stopping, 4_000, 20, 1_020],
+    [held, 60_000, 20, 8_000]
   ])
-    t.equal(recheckDelayMs([{ resource: resources.pods, objects: [{ metadata }] }], waitedMs), expected)
+    t.equal(recheckDelayMs([{ resource: resources.pods, objects: [{ metadata }] }], waitedMs, firstMsMax), expected)
 })

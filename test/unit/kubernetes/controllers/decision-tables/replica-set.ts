@@ -80,9 +80,10 @@ t.test('a ReplicaSet creates at most 500 pods per sync, in slow-start batches', 
   t.equal(podsToCreate(replicaSet(1), 2), 0)
   t.equal(podsToCreate(replicaSet(2000), 0), 500)
   t.equal(podsToRemove(replicaSet(0), [pod('a'), pod('b')], [], nowMs).length, 2)
-  t.strictSame(slowStartBatchSizes(10), [1, 2, 4, 3])
-  t.strictSame(slowStartBatchSizes(200), [1, 2, 4, 8, 16, 32, 64, 64, 9])
-  t.strictSame(slowStartBatchSizes(0), [])
+  t.strictSame(slowStartBatchSizes(10, 64), [1, 2, 4, 3])
+  t.strictSame(slowStartBatchSizes(200, 64), [1, 2, 4, 8, 16, 32, 64, 64, 9])
+  t.strictSame(slowStartBatchSizes(500, Number.POSITIVE_INFINITY).slice(-3), [64, 128, 245])
+  t.strictSame(slowStartBatchSizes(0, 64), [])
 })
 
 t.test('incremental pod counts match a full recount as pods are added, changed and deleted', async t => {
