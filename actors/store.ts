@@ -44,7 +44,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
   name: 'store',
   ports: [disk, cryptoPort],
   mailboxMax: 100_000,
-  backgroundTimers: ['wake', 'commitNotifications'] satisfies MemberTimer[],
+  backgroundTimers: ['wake', 'commitNotifications', 'compact', 'corruption', 'progress'] satisfies MemberTimer[],
 
   init(ctx, config) {
     const state: StoreState = {
@@ -169,7 +169,8 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
     member.diskMonitor.refillIfDue(ctx)
     member.snapshotter.takeIfDue(ctx)
     member.placement.reconcile(ctx)
-    member.ticker.scheduleWake(ctx, member.removal.nextReminderMs(ctx) ?? member.lessor.nextDueMs + ctx.skippedMs)
+    const leaseDueMs = member.lessor.nextDueMs + (ctx.nowMs - ctx.realMs)
+    member.ticker.scheduleWake(ctx, member.removal.nextReminderMs(ctx) ?? leaseDueMs)
     if (!member.removal.isRemoved(ctx.self)) return
     ctx.log('removed', { index: member.stateMachine.appliedIndex })
     leave(ctx, state)
@@ -190,7 +191,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
     resumeWatches: (ctx, { member }) => member?.watches.resumeThrottled(ctx),
     compact(ctx, state) {
       const earlyMs = state.compactAtRealMs - ctx.realMs
-      if (ctx.skippedMs > 0 && earlyMs > 0) return ctx.timer('compact', 'monotonic', earlyMs)
+      if (earlyMs >= 1) return ctx.timer('compact', 'monotonic', earlyMs)
       scheduleCompaction(ctx, state)
       state.member?.compactor.compactOld()
     },

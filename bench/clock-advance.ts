@@ -24,8 +24,8 @@ export const clock: Scenario = {
   name: 'clock',
   description: `six minutes pass after one of two nodes dies, and a day in an idle cluster; median of ${rounds} clusters; peer: the checkout of --against`,
   targets: [
-    { measurement: 'advance 6m', at: 'least', value: 0.5, of: 'ratio' },
-    { measurement: 'advance 24h', at: 'least', value: 0.8, of: 'ratio' }
+    { measurement: 'advance 6m', at: 'most', value: 10_000 },
+    { measurement: 'advance 24h', at: 'most', value: 10_000 }
   ],
   run: ({ against }) =>
     measureInRounds(rounds, () => measure(thisCheckout), against === undefined ? undefined : () => measure(against))

@@ -16,7 +16,7 @@ export const warmUpMs = 3_000
 const portFirst = 21_000
 const portSpan = 8_000
 const stopTimeoutMs = 10_000
-const controlTimeoutMs = 600_000 // On a busy machine, an advance of the clock can take minutes.
+const controlTimeoutMs = 600_000
 
 /**
  * Returns the command that the checkout installs. Starting its bundle directly would skip the launcher and its
@@ -98,8 +98,8 @@ export class ClusterProcess {
     await this.#control('chaos', { action: 'resume', targets: [target] })
   }
 
-  async advance(advanceMs: number, stepMs: number): Promise<void> {
-    await this.#control('clock', { advanceMs, stepMs })
+  async jumpTimeOfDay(jumpMs: number): Promise<void> {
+    await this.#control('clock', { jumpMs })
   }
 
   /** CPU time of all threads since the process started. NaN if the system does not report it. */

@@ -15,13 +15,12 @@ import { steadyWorkload, webDeployment } from './week-workload.js'
 
 const hourMs = 3_600_000
 /**
- * If the clock advances in steps of this size, no CronJob misses a run. More frequent tasks, such as renewing a node's
- * Lease, run once per step.
+ * If the time of day moves in steps of this size, no CronJob misses a run. More frequent tasks, such as renewing a
+ * node's Lease, run once per step.
  */
 const coarseStepMs = 60_000
-/** The step that `kabuki clock advance 1h` uses. */
+/** In steps of this size, those tasks keep their periods. */
 const fineStepMs = 1_000
-const stepsPerCall = 30
 const quarters = 4
 
 /** Memory and disk use in megabytes, by category. */
@@ -70,8 +69,7 @@ export const week: Scenario = {
 
 async function advanceOneHour(cluster: ClusterProcess, stepMs: number): Promise<Cost> {
   const [startMs, cpuMs] = [performance.now(), cluster.cpuMs()]
-  for (let doneMs = 0; doneMs < hourMs; doneMs += stepMs * stepsPerCall)
-    await cluster.advance(stepMs * stepsPerCall, stepMs)
+  for (let doneMs = 0; doneMs < hourMs; doneMs += stepMs) await cluster.jumpTimeOfDay(stepMs)
   return { realMs: Math.round(performance.now() - startMs), cpuMs: Math.round(cluster.cpuMs() - cpuMs) }
 }
 

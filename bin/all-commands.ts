@@ -94,7 +94,7 @@ if (isInvoked('study')) (await import('./commands/study/command-options.js')).de
 const clockCommand = program.command('clock').description('advance the cluster’s clock or change its speed')
 clockCommand
   .command('advance')
-  .argument('<duration>', 'such as 5m or 13d; above 1h the clock moves in larger steps', durationParser(advanceMsMax))
+  .argument('<duration>', 'such as 5m or 13d; a busy or broken cluster takes longer', durationParser(advanceMsMax))
   .description('advance the cluster’s clock instead of waiting')
   .addOption(dataDirOption())
   .addOption(outputOption())

@@ -1,16 +1,12 @@
 // `kabuki clock` advances the cluster's time or changes its speed.
 
-import { warningLine } from '../../lib/faults/index.js'
 import { advanceClockInSteps, type ClockParams, type ClockResponse } from '../../lib/hosts/threads/index.js'
-import { fineStepMs } from '../../lib/runtime/actor/index.js'
 import { formatDuration } from '../../lib/runtime/std/index.js'
 import { Interruption } from '../interrupt-signals.js'
-import { wrapHints } from '../npx-prefix.js'
 import { Progress } from '../progress.js'
 import { type CommandOptions, callCluster, printResult } from './control-client.js'
 
 const timeoutMs = 120_000
-const lineWidth = 80
 
 export async function scaleClock({ scale }: { readonly scale: number }, options: CommandOptions): Promise<void> {
   const { clusterTime, timeScale } = await callCluster<ClockResponse>(options, 'clock', { scale })
@@ -22,14 +18,12 @@ export async function advanceClock(advanceMs: number, options: CommandOptions): 
   const { signal } = new Interruption()
   const progress = new Progress()
   const sendRequest = (params: ClockParams): Promise<ClockResponse> => callCluster(options, 'clock', params, timeoutMs)
-  const response = await advanceClockInSteps(sendRequest, advanceMs, doneMs => {
+  const { clusterTime, timeScale } = await advanceClockInSteps(sendRequest, advanceMs, doneMs => {
     progress.update(`${formatDuration(doneMs)} of ${formatDuration(advanceMs)}`)
     return !signal.aborted
   })
   progress.end()
-  const steps = `time passed in steps of ${formatDuration(response.stepMs)}, so a shorter timer fired once in each`
-  const notes = [...(response.stepMs > fineStepMs ? [steps] : []), ...response.warnings.map(warningLine)]
-  printResult(options, response, [formatClock(response), ...notes.map(note => wrapHints(note, lineWidth))].join('\n'))
+  printResult(options, { clusterTime, timeScale }, formatClock({ clusterTime, timeScale }))
 }
 
 const formatClock = ({ clusterTime, timeScale }: ClockResponse): string =>

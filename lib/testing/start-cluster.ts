@@ -239,13 +239,9 @@ export class RunningCluster {
     scale: (scale: number) => this.#call('clock', { scale })
   }
 
-  /**
-   * Lets time pass quickly, also for the programs that follow the clock. It emits a process warning if the components'
-   * timeouts could not follow.
-   */
+  /** Lets time pass quickly, also for the programs that follow the clock. */
   async advance(advanceMs: number): Promise<void> {
-    const { warnings } = await advanceClockInSteps(params => this.#call('clock', params, advanceTimeoutMs), advanceMs)
-    for (const warning of warnings) process.emitWarning(warning, 'KabukiWarning')
+    await advanceClockInSteps(params => this.#call('clock', params, advanceTimeoutMs), advanceMs)
   }
 
   /** Stops the cluster and waits until it is cleaned up. It is safe to call this more than once. */

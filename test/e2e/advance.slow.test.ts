@@ -1,10 +1,11 @@
 // Tests that the components experience the time by which the clock is advanced, and that programs outside do not.
-// advance-equals-waiting.long.test.ts compares every fault with waiting.
+// advance-equals-waiting.long.test.ts compares durations with those of waiting.
 
 import { once } from 'node:events'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
 import { command, runNode } from './cli-cluster-harness.js'
@@ -107,53 +108,49 @@ t.test('components experience an advance', { timeout }, async t => {
   })
 })
 
-t.test(
-  'an advance fails no request that waits for a program, ends no watch, and says what it missed',
-  { timeout },
-  async t => {
-    const cluster = await startCluster({ nodes: 1, stores: 1 })
-    t.teardown(() => cluster.stop())
-    const { cert, key, ca } = await cluster.certificate()
-    const webhook = createServer({ cert, key }).listen(0, '127.0.0.1')
-    t.teardown(() => webhook.close().closeAllConnections())
-    await once(webhook, 'listening')
-    const url = `https://127.0.0.1:${(webhook.address() as AddressInfo).port}/`
-    await cluster.client.create({
-      apiVersion: 'admissionregistration.k8s.io/v1',
-      kind: 'ValidatingWebhookConfiguration',
-      metadata: { name: 'slow' },
-      webhooks: [
-        {
-          name: 'slow.example.com',
-          clientConfig: { url, caBundle: btoa(ca) },
-          rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] }],
-          objectSelector: { matchLabels: { slow: 'yes' } },
-          admissionReviewVersions: ['v1'],
-          sideEffects: 'None',
-          timeoutSeconds: 30
-        }
-      ]
-    })
-    await cluster.settled()
-    const eventTypes = readUntilDeleted(cluster.client.watch('v1', 'ConfigMap', { labelSelector: 'slow=yes' }))
+t.test('an advance waits for a webhook in real time, and ends no watch', { timeout }, async t => {
+  const cluster = await startCluster({ nodes: 1, stores: 1 })
+  t.teardown(() => cluster.stop())
+  const { cert, key, ca } = await cluster.certificate()
+  const webhook = createServer({ cert, key }).listen(0, '127.0.0.1')
+  t.teardown(() => webhook.close().closeAllConnections())
+  await once(webhook, 'listening')
+  const url = `https://127.0.0.1:${(webhook.address() as AddressInfo).port}/`
+  await cluster.client.create({
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind: 'ValidatingWebhookConfiguration',
+    metadata: { name: 'slow' },
+    webhooks: [
+      {
+        name: 'slow.example.com',
+        clientConfig: { url, caBundle: btoa(ca) },
+        rules: [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] }],
+        objectSelector: { matchLabels: { slow: 'yes' } },
+        admissionReviewVersions: ['v1'],
+        sideEffects: 'None',
+        timeoutSeconds: 30
+      }
+    ]
+  })
+  await cluster.settled()
+  const eventTypes = readUntilDeleted(cluster.client.watch('v1', 'ConfigMap', { labelSelector: 'slow=yes' }))
 
-    const created = cluster.client.create({ ...configMap, metadata: { name: 'settings', labels: { slow: 'yes' } } })
-    const [request, response] = await once(webhook, 'request')
-    const review: any = await json(request)
-    const { stdout } = await runNode([command, 'clock', 'advance', '50s', '--data-dir', cluster.dataDir])
-    response.setHeader('content-type', 'application/json')
-    response.end(JSON.stringify({ ...review, response: { uid: review.request.uid, allowed: true } }))
-    t.equal((await created).metadata.name, 'settings')
-    t.match(
-      stdout.replace(/\s+/g, ' '),
-      /warning: timeouts .* missed .* control-0\/apiserver was waiting for a program/
-    )
+  const created = cluster.client.create({ ...configMap, metadata: { name: 'settings', labels: { slow: 'yes' } } })
+  const [request, response] = await once(webhook, 'request')
+  const review: any = await json(request)
+  // Only real time passes for this advance. The next one would time the request out if it skipped any.
+  await cluster.clock.advance(200)
+  const advanced = cluster.clock.advance(50_000)
+  await sleep(1_000)
+  response.setHeader('content-type', 'application/json')
+  response.end(JSON.stringify({ ...review, response: { uid: review.request.uid, allowed: true } }))
+  t.equal((await created).metadata.name, 'settings')
+  await advanced
 
-    await cluster.clock.advance(dayMs)
-    await cluster.client.delete(configMap)
-    t.strictSame(await eventTypes, ['ADDED', 'DELETED'])
-    const requests = await cluster.history({ user: 'kubernetes-admin', reads: true })
-    const watches = requests.filter(({ verb, resource }) => verb === 'watch' && resource === 'configmaps')
-    t.equal(watches.length, 1, 'the client did not have to reconnect')
-  }
-)
+  await cluster.clock.advance(dayMs)
+  await cluster.client.delete(configMap)
+  t.strictSame(await eventTypes, ['ADDED', 'DELETED'])
+  const requests = await cluster.history({ user: 'kubernetes-admin', reads: true })
+  const watches = requests.filter(({ verb, resource }) => verb === 'watch' && resource === 'configmaps')
+  t.equal(watches.length, 1, 'the client did not have to reconnect')
+})

@@ -37,7 +37,7 @@ t.test('the clock does not go back after a crash during an advance', async t => 
   const cluster = await up(t, {})
   await cluster.kubectlOk('create', 'cronjob', 'tick', '--image=busybox', '--schedule=* * * * *', '--', 'true')
   const advance = cluster.kabuki('clock', 'advance', '10d')
-  await checkCrash(t, cluster, await awaitStampMs(cluster, 4 * hourMs))
+  await checkCrash(t, cluster, await awaitStampMs(cluster, hourMs / 30))
   t.not((await advance).code, 0, 'the crash interrupted the advance')
 })
 

@@ -395,7 +395,7 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
     const elapsedMs = Date.parse((await two.status()).clusterTime) - before
     t.ok(
       elapsedMs >= 10 * minuteMs && elapsedMs <= 10 * minuteMs + performance.now() - startedMs,
-      `the clock advanced by ten minutes plus the real time (${elapsedMs} ms)`
+      `the clock advanced by ten minutes, plus the real time around the advances (${elapsedMs} ms)`
     )
     await until('the pod is evicted', async () => (await two.kubectl('get', 'pod', 'patient')).code === 1)
     t.equal((await two.kubectl('get', 'pod', 'calm')).code, 0)

@@ -2,6 +2,7 @@
 
 import t from 'tap'
 import { Cluster } from '../../lib/hosts/threads/index.js'
+import { planAdvance } from '../../lib/runtime/actor/index.js'
 import { Client } from '../../lib/testing/client.js'
 import { portStart, until } from './cli-cluster-harness.js'
 
@@ -28,11 +29,11 @@ t.test('after a sleep, the clock catches up, keeps a deliberate offset, and evic
   const running = await client.until(pod, ({ status }) =>
     status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True')
   )
-  await cluster.runtime.advanceClock(hourMs, { stepMs: hourMs })
+  await cluster.runtime.jumpTimeOfDay(hourMs)
 
   behindMs -= 8 * hourMs
   await until('the clock to catch up', async () => hoursAhead() === 1)
-  await cluster.runtime.advanceClock(30_000)
+  await cluster.runtime.continueAdvance(planAdvance(cluster.runtime.clock.nowMs(), 30_000))
   t.strictSame(
     (await client.list('v1', 'Pod')).map(({ metadata }) => metadata.resourceVersion),
     [running.metadata.resourceVersion]

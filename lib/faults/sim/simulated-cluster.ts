@@ -7,7 +7,7 @@ import { clusterPorts } from '../../io/simulated/index.js'
 import { type SimulatedNetwork, SimulatedSockets } from '../../io/sockets/index.js'
 import { ApiClient, type ApiRef } from '../../kubernetes/client/index.js'
 import { createSimulatedRouterPort } from '../../kubernetes/network/index.js'
-import type { AnyActor, Flow } from '../../runtime/actor/index.js'
+import type { AnyActor, FaultSummary, Flow } from '../../runtime/actor/index.js'
 import {
   type ClientContext,
   type PendingResult,
@@ -72,6 +72,7 @@ export class SimulatedCluster {
    */
   #bufferedRecords: TraceRecord[] | undefined
   #sentenceOverride: string | undefined
+  #faultChangedAtMs = Number.NEGATIVE_INFINITY
 
   constructor({ cast: spec, seed, observer, onHistory, onMessage }: SimulatedClusterOptions) {
     const { machines, supervisor, resources } = spec
@@ -111,12 +112,17 @@ export class SimulatedCluster {
     })
     this.injector = new Injector(this.#host)
     this.injector.listen(({ type, record: { fault, sentence, targets } }) => {
+      this.#faultChangedAtMs = world.clusterMs
       const text = this.#sentenceOverride ?? sentence
       const isHarm = faultKindOf(fault).endsFaults !== true
       if (type === 'began')
         observer?.record({ what: 'deed', atUs: world.timeline.nowUs, deed: fault.action, text, targets, isHarm })
     })
     spec.watch?.(world, this.injector)
+  }
+
+  get faultSummary(): FaultSummary {
+    return { isAnyActive: this.injector.activeFaults.length > 0, changedAtMs: this.#faultChangedAtMs }
   }
 
   /** Starts a machine of the specification. Its actors' arguments may differ from the planned ones. */

@@ -46,7 +46,7 @@ export type ClientContext = Pick<
   Context<unknown, string>,
   ClockMembers | 'random' | 'run' | 'tell' | 'log' | 'self' | HistoryMembers
 >
-type ClockMembers = 'nowMs' | 'skippedMs' | 'realMs' | 'clusterMs'
+type ClockMembers = 'nowMs' | 'realMs' | 'clusterMs'
 type HistoryMembers = 'attribution' | 'keepsHistory' | 'record' | 'recordDecision' | 'onInspect'
 
 export interface ClientTiming extends RateLimit {

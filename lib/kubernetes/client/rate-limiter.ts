@@ -1,6 +1,6 @@
 // Makes the requests of a client wait for their turn, and publishes for `kabuki why` which objects wait.
 
-import { type Flow, sleep } from '../../runtime/actor/index.js'
+import { type Flow, sleepForRateLimit } from '../../runtime/actor/index.js'
 import type { ApiObject } from '../object/index.js'
 import type { ClientContext } from './api-client.js'
 import type { Hold, Holds } from './holds.js'
@@ -43,7 +43,7 @@ export class RateLimiter {
     const published = delayMs >= publishedWaitMsMin ? subject : undefined
     if (published !== undefined) this.#observer?.requests.set(published, this.hold)
     try {
-      yield* sleep('monotonic', delayMs)
+      yield* sleepForRateLimit(delayMs)
     } finally {
       if (published !== undefined) this.#observer?.requests.set(published, undefined)
     }

@@ -120,6 +120,7 @@ function timerLines({ name, kind, clock, inMs }: ActorInspection['timers'][numbe
   const due = clock === 'cluster' ? `${formatDue(inMs)} (cluster clock)` : formatDue(inMs)
   if (kind === 'timer') return [`timer ${name} fires ${due}`]
   if (kind === 'ask' || kind === 'open') return [`a request to ${name} times out ${due}`]
+  if (kind === 'rateLimit') return [`the rate limit lets a request go ${due}`]
   if (kind === 'backOff') return [`a back-off ends ${due}`]
   return kind === 'sleep' || kind === 'delay' ? [`a sleep ends ${due}`] : []
 }

@@ -401,6 +401,7 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
       case 'sleep':
       case 'delay':
       case 'backOff':
+      case 'rateLimit':
         return this.resume(wait.run as FlowRun, undefined)
       case 'ask':
       case 'open':

@@ -158,9 +158,7 @@ export interface Context<P, T extends string = never> {
   readonly incarnation: number
   /** The monotonic clock. It is never scaled, but an advance of the cluster clock makes it skip ahead too. */
   readonly nowMs: number
-  /** How much of `nowMs` advances have skipped. */
-  readonly skippedMs: number
-  /** `nowMs` without the skipped time. Use it for what waits for a program outside the cluster. */
+  /** `nowMs` without the time that advances have skipped. Use it to wait for a program outside the cluster. */
   readonly realMs: number
   /**
    * The cluster clock, in milliseconds since 1970. It can be scaled and advanced. Only a fault or a reset moves it
@@ -295,12 +293,8 @@ export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
    * letter.
    */
   readonly mailboxMax?: number
-  /**
-   * The short timers that run even in an idle cluster. An advance does not shorten its steps for them.
-   */
+  /** The timers that run even in an idle cluster. An advance does not take them for retries. */
   readonly backgroundTimers?: readonly string[]
-  /** An advance ends a step exactly when one of these timers is due. That is slow, so they must not repeat for ever. */
-  readonly exactTimers?: readonly string[]
   /**
    * If set, an advance moves neither the monotonic clock of this actor nor that of its ports. It is for actors that
    * observe the cluster, and are not part of it.
@@ -344,6 +338,11 @@ export type FlowStep =
       readonly window: number
       readonly keepAlive?: KeepAlive
     }
-  | { readonly step: 'sleep'; readonly clock: Clock; readonly delayMs: number; readonly kind?: 'delay' | 'backOff' }
+  | {
+      readonly step: 'sleep'
+      readonly clock: Clock
+      readonly delayMs: number
+      readonly kind?: 'delay' | 'backOff' | 'rateLimit'
+    }
   | { readonly step: 'next'; readonly stream: number; readonly timeoutMs: number }
   | { readonly step: 'credit'; readonly sink: Sink<any> }

@@ -48,11 +48,8 @@ class CellContext {
   get nowMs(): number {
     return this.#cell.clocks.nowMs()
   }
-  get skippedMs(): number {
-    return this.#cell.clocks.skippedMs?.() ?? 0
-  }
   get realMs(): number {
-    return this.nowMs - this.skippedMs
+    return this.nowMs - (this.#cell.clocks.skippedMs?.() ?? 0)
   }
   get clusterMs(): number {
     return this.#cell.clocks.clusterMs()

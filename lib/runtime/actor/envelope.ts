@@ -101,7 +101,6 @@ export interface AnyActor {
   readonly guarded?: true
   readonly mailboxMax?: number
   readonly backgroundTimers?: readonly string[]
-  readonly exactTimers?: readonly string[]
   readonly keepsRealTime?: true
   /** A port says with this that a request of its owner only waits for a timeout, so an advance need not wait for it. */
   readonly isHeldByFault?: (requestId: number) => boolean

@@ -28,6 +28,8 @@ export interface Activity {
   readonly delay: { readonly inMs: number; readonly isSkippable: boolean } | undefined
   /** Whether a flow waits in `sleepBeforeRetry`. */
   readonly isBackingOff: boolean
+  /** An actor with a request that waits for its rate limit, if there is one. */
+  readonly throttled?: string | undefined
 }
 
 const briefWaitMsMax = 500
@@ -73,11 +75,13 @@ export class ActivityInspector {
       for (const delay of cell.delays()) if (first === undefined || delay.inMs < first.inMs) first = delay
     }
     const isBackingOff = actors.some(({ cell }) => cell.waits.on('cluster').some(({ kind }) => kind === 'backOff'))
+    const throttled = actors.find(({ cell }) => cell.waits.on('monotonic').some(({ kind }) => kind === 'rateLimit'))
     return {
       isMoving: false,
       waits,
       delay: first && { inMs: first.inMs, isSkippable: first.skip !== undefined },
-      isBackingOff
+      isBackingOff,
+      throttled: throttled?.cell.address
     }
   }
 

@@ -30,6 +30,17 @@ export {
   type StreamBatch
 } from './actor-definition.js'
 export type { ActorMeter, MeteredMessage } from './actor-meter.js'
+export {
+  type AdvancePlan,
+  type FaultSummary,
+  type IdleCluster,
+  isRoutineResource,
+  jumpMsMax,
+  nextStep,
+  planAdvance,
+  preciseJumpMs,
+  type Step
+} from './advance-planner.js'
 export { because, mergeAttributions, unattributed } from './attribution.js'
 export {
   corruptByte,
@@ -99,7 +110,7 @@ export {
   reject,
   sleep,
   sleepBeforeRetry,
-  sleepBetweenLooks,
+  sleepForRateLimit,
   sleepInRealTime,
   waitForCredit
 } from './operations-generators-wait-for.js'
@@ -112,4 +123,4 @@ export {
   restartPolicyDefault
 } from './restart-policy.js'
 export { type JoinProtocol, ParallelFlows } from './run-generators-concurrently.js'
-export { fineStepMs } from './step-limits.js'
+export { type StepLimits, shiftStepLimits, timerLengthsMs } from './step-limits.js'

@@ -18,7 +18,6 @@ import type {
   StreamName
 } from './actor-definition.js'
 import { Rejection } from './actor-definition.js'
-import { fineStepMs } from './step-limits.js'
 
 /** The default number of items by which a producer may be ahead of its consumer. */
 export const streamWindowDefault = 256
@@ -74,24 +73,15 @@ export function* sleep(clock: Clock, delayMs: number): Flow<void> {
 }
 
 /** Sleeps for a time that no advance shortens, because a program outside the cluster needs it. */
-export function* sleepInRealTime(ctx: Pick<Context<unknown>, 'skippedMs' | 'realMs'>, delayMs: number): Flow<void> {
+export function* sleepInRealTime(ctx: Pick<Context<unknown>, 'realMs'>, delayMs: number): Flow<void> {
   const untilMs = ctx.realMs + delayMs
-  for (let remainingMs = delayMs; remainingMs > 0; remainingMs = untilMs - ctx.realMs) {
-    const { skippedMs } = ctx
+  for (let remainingMs = delayMs; remainingMs >= 1; remainingMs = untilMs - ctx.realMs)
     yield* sleep('monotonic', remainingMs)
-    if (ctx.skippedMs === skippedMs) return
-  }
 }
 
-/**
- * Sleeps between two looks at a peer's Lease, and returns the time that must not count against that peer. A long step
- * of an advance wakes both at once, so the peer had no chance to renew.
- */
-export function* sleepBetweenLooks(ctx: Pick<Context<unknown>, 'nowMs' | 'skippedMs'>, delayMs: number): Flow<number> {
-  const { nowMs, skippedMs } = ctx
-  yield* sleep('monotonic', delayMs)
-  const oversleptMs = Math.min(ctx.nowMs - nowMs - delayMs, ctx.skippedMs - skippedMs)
-  return Math.max(0, oversleptMs - fineStepMs)
+/** Sleeps on the monotonic clock until a request may be sent. The cluster is not idle meanwhile. */
+export function* sleepForRateLimit(delayMs: number): Flow<void> {
+  yield { step: 'sleep', clock: 'monotonic', delayMs, kind: 'rateLimit' }
 }
 
 /**

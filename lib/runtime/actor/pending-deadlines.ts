@@ -26,7 +26,18 @@ export interface FlowRun {
   attribution: Attribution
 }
 
-export type WaitKind = 'timer' | 'sleep' | 'delay' | 'backOff' | 'ask' | 'open' | 'ping' | 'next' | 'credit' | 'serve'
+export type WaitKind =
+  | 'timer'
+  | 'sleep'
+  | 'delay'
+  | 'backOff'
+  | 'rateLimit'
+  | 'ask'
+  | 'open'
+  | 'ping'
+  | 'next'
+  | 'credit'
+  | 'serve'
 
 export interface Wait extends HeapMember {
   readonly kind: WaitKind

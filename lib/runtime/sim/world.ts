@@ -96,7 +96,6 @@ export interface WorldOptions {
 export const rootMachine = 'root'
 
 const clusterStartMsDefault = 1_767_225_600_000 // 2026-01-01T00:00:00Z
-const advanceStepMs = 1000
 // Each turn takes a random amount of virtual time in this range.
 const turnUsMin = 2
 const turnUsMax = 20
@@ -180,6 +179,10 @@ export class World {
     return this.timeline.nowUs / 1000
   }
 
+  get clusterMs(): number {
+    return this.cluster.readAt(this.timeline.nowUs)
+  }
+
   /** Runs the simulation until virtual time reaches `untilMs`. */
   run(untilMs: number): void {
     const untilUs = Math.round(untilMs * 1000)
@@ -236,14 +239,11 @@ export class World {
     this.observerFeed?.reportClock()
   }
 
-  /** Advances the cluster clock in steps, so that the timers that become due fire in the right order. */
-  advanceCluster(byMs: number): void {
-    if (byMs <= 0) return
-    this.cluster.jump(Math.min(byMs, advanceStepMs))
+  /** Moves the cluster clock, and leaves virtual time and the monotonic clocks alone. */
+  jumpTimeOfDay(byMs: number): void {
+    this.cluster.jump(byMs)
     this.clocksChanged()
     this.observerFeed?.reportClock()
-    if (byMs > advanceStepMs)
-      this.timeline.scheduleCall(this.timeline.nowUs + 1000, () => this.advanceCluster(byMs - advanceStepMs))
   }
 
   /** Sets the clock faults of the given machines and clears all others. */

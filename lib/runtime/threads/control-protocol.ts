@@ -77,9 +77,9 @@ export interface ThreadControl {
   hold(): Promise<void>
   /** Resolves once everything that became due through a change of the cluster clock has run. */
   clockMoved(): Promise<void>
+  /** Makes the thread fire its due timers. It is a one-way call. */
+  wake(): Promise<void>
   activity(): Promise<Activity>
-  /** Returns an actor that waits for real I/O, if there is one. */
-  awaitingIo(): Promise<string | undefined>
   /** Skips the skippable delays that would end within this time. */
   skipDelays(withinMs: number): Promise<void>
   /** Ends the waits before retries. */

@@ -2,7 +2,7 @@
 // The caller supplies the actors and ports.
 
 export type { ThreadListener } from './actor-event-listener.js'
-export type { AdvanceOutcome, AdvanceProgress, Stall } from './clocks/advance.js'
+export type { AdvanceOptions, AdvanceOutcome } from './clocks/advance.js'
 export type { ClockPlan } from './clocks/clock-controller.js'
 export { machineMs, scaleMax } from './clocks/cluster-clock.js'
 export type { Scheduler } from './clocks/host-timers.js'

@@ -9,6 +9,7 @@ import { nanoid } from 'nanoid'
 import type {
   ActorFacts,
   ActorInspection,
+  AdvancePlan,
   AnyActor,
   AskName,
   ClockCondition,
@@ -334,11 +335,14 @@ export class Runtime implements ThreadDirectory {
     return this.#clockController.setScale(scale)
   }
 
-  /**
-   * Lets time pass quickly. Resolves when its consequences have finished, with the steps that timeouts did not follow.
-   */
-  advanceClock(byMs: number, options: Partial<AdvanceOptions> = {}): Promise<AdvanceOutcome> {
-    return this.#clockController.advance(byMs, options)
+  /** Lets time pass quickly, until the plan's end or a limit of `options`. */
+  continueAdvance(plan: AdvancePlan, options: AdvanceOptions = {}): Promise<AdvanceOutcome> {
+    return this.#clockController.advance(plan, options)
+  }
+
+  /** Moves the cluster clock in steps of at most `stepMs`, and leaves the monotonic clocks alone. */
+  jumpTimeOfDay(byMs: number, stepMs = byMs): Promise<void> {
+    return this.#clockController.jumpTimeOfDay(byMs, stepMs)
   }
 
   /** Makes an advance wait until `work` has finished, as it waits for the actors. */

@@ -16,8 +16,11 @@ import {
   DropHistory,
   downNotice,
   type Envelope,
+  type HistoryEntry,
+  isRoutineResource,
   type PortFactory,
-  type SpawnEffect
+  type SpawnEffect,
+  shiftStepLimits
 } from '../actor/index.js'
 import { type Random, seededRandom } from '../std/index.js'
 import { TurnGuard } from './check-pause-exit-and-memory.js'
@@ -79,6 +82,8 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
   #maySpin: boolean
   #skippedMs: number
   #lastIncarnation = 0
+  #componentWrites = 0
+  #clientWrites = 0
   #started = false
   #isInBatch = false
   #isTickScheduled = false
@@ -112,7 +117,11 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
       )
     const history = options.history && new HistoryWriter(options.history)
     this.record =
-      history && ((address, entry, tier) => history.append(tier, this.#nowUs, this.clusterMs(), address, entry))
+      history &&
+      ((address, entry, tier) => {
+        history.append(tier, this.#nowUs, this.clusterMs(), address, entry)
+        this.#countWrite(entry)
+      })
     this.#lastClockReading = this.tracer?.clockReadings ?? new Float64Array(1)
   }
 
@@ -337,10 +346,6 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
       : this.dispatcher.activities.snapshot(waits)
   }
 
-  async awaitingIo(): Promise<string | undefined> {
-    return this.dispatcher.activities.stepLimits.awaitingIo
-  }
-
   skipDelays(withinMs: number): Promise<void> {
     this.#runBatch(() => this.dispatcher.activities.skipDelays(withinMs))
     return this.clockMoved()
@@ -356,6 +361,10 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
     if (backMs > 0) this.dispatcher.clocks.setBack(backMs)
     this.#wakeupTimer.fire()
     while (this.#isTickScheduled) await new Promise<void>(resolve => setImmediate(resolve))
+  }
+
+  async wake(): Promise<void> {
+    this.#wakeupTimer.fire()
   }
 
   /** Puts an envelope into the mailbox of an actor of this thread. */
@@ -481,16 +490,20 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
     if (this.#isTickScheduled || !this.#startupBuffer.isEmpty || this.#network.isAwaitingRoute) return
     // A timer that is due already continues some work, as when a long list is sent in parts.
     if (dueMs <= this.nowMs()) return
-    const { briefDueMs, exactDueMs, isDisturbed, ioSinceMs, portTurns } = dispatcher.activities.stepLimits
+    const limits = dispatcher.activities.stepLimits
+    const monotonicDueMs = Math.min(limits.monotonicDueMs, this.#hostTimers.dueMs)
     this.#stepStatus.publishIdle({
-      clusterDueMs: dispatcher.dueMs('cluster'),
-      monotonicDueMs: this.clock.toMachineMs(dueMs),
-      briefDueMs: this.clock.toMachineMs(briefDueMs),
-      exactDueMs: this.clock.toMachineMs(Math.min(exactDueMs, this.#hostTimers.dueMs)),
-      isDisturbed,
-      ioSinceMs: this.clock.toMachineMs(ioSinceMs),
-      portTurns
+      ...shiftStepLimits({ ...limits, monotonicDueMs }, this.clock.toMachineMs(0)),
+      componentWrites: this.#componentWrites,
+      clientWrites: this.#clientWrites
     })
+    this.clock.reportIdle()
+  }
+
+  #countWrite(entry: HistoryEntry): void {
+    if (entry.type !== 'write' || isRoutineResource(entry.resource)) return
+    if (entry.from === undefined) this.#clientWrites++
+    else this.#componentWrites++
   }
 
   /** The current time on the trace clock. */

@@ -32,6 +32,7 @@ import type { PendingResult as SimulatedResult, WorldObserver } from '../../../r
 import { formatDuration } from '../../../runtime/std/index.js'
 import type { HistoryRecord, TracedObject, TraceRecord } from '../../../runtime/trace/index.js'
 import {
+  type AdvanceResult,
   type ApiCall,
   type ContainerImage,
   durationMsMax,
@@ -53,6 +54,7 @@ import { NodeStates } from './node-states.js'
 import { PodServers } from './pod-servers.js'
 import { ProbeRelay } from './probe-relay.js'
 import { ServerEvidence } from './server-evidence.js'
+import { advanceSimulatedClock } from './simulated-advance.js'
 import { StoredObjects } from './stored-objects.js'
 import { type ControllerSupervisorLoader, planControllerMachine, startController } from './user-controllers.js'
 
@@ -345,13 +347,10 @@ export class SimulatedHost implements ExperimentHost {
     return passed
   }
 
-  /** This shortcut moves only the time of day, so timeouts and elections do not follow it. */
-  advanceClock(byMs: number): PendingResult<undefined> {
-    const { world } = this.cluster
+  advanceClock(byMs: number): PendingResult<AdvanceResult> {
     const advanced = { done: false, value: undefined }
-    world.advanceCluster(byMs)
-    // The world takes a millisecond for each second that it moves the clock.
-    world.at(world.nowMs + Math.ceil(byMs / 1000), () => Object.assign(advanced, { done: true }))
+    const finish = (skippedMs: number): void => void Object.assign(advanced, { done: true, value: { skippedMs } })
+    advanceSimulatedClock(this.cluster, this.#objects, byMs, finish)
     return advanced
   }
 

@@ -1,5 +1,6 @@
 // Holds the last stored version of each object of a simulated cluster. Reading it sends no message.
 
+import { isRoutineResource } from '../../../runtime/actor/index.js'
 import type { ObjectRecord, TracedObject } from '../../../runtime/trace/index.js'
 
 type Listener<T> = (object: T, isDeleted: boolean) => void
@@ -7,6 +8,8 @@ type Listener<T> = (object: T, isDeleted: boolean) => void
 const timesMax = 4_096
 
 export class StoredObjects {
+  /** The number of writes that were not routine. */
+  writeCount = 0
   /** Keyed by the first segment of the store's key, such as `pods`, and then by the rest. */
   readonly #objects = new Map<string, Map<string, TracedObject>>()
   readonly #revisions = new Map<string, number>()
@@ -39,6 +42,7 @@ export class StoredObjects {
     this.#timesMs.delete(revision - timesMax)
     const resource = path.slice(0, path.indexOf('/'))
     const key = path.slice(resource.length + 1)
+    if (!isRoutineResource(resource === 'minions' ? 'nodes' : resource)) this.writeCount++
     const objects = this.#objects.get(resource) ?? new Map<string, TracedObject>()
     const old = objects.get(key)
     const last = object ?? old

@@ -6,8 +6,6 @@ import { advanceClockInSteps, type ClockParams } from './advance-clock.js'
 export interface AdvanceProgress {
   readonly doneMs: number
   readonly isOver: boolean
-  /** What could not follow the clock. It is known once the advance is over. */
-  readonly warnings: readonly string[]
   readonly error?: string
 }
 
@@ -18,7 +16,7 @@ const advanceMsMax = 86_400_000
 export class BackgroundAdvance {
   readonly #moveClock: MoveClock
   /** The progress of the running advance, or of the last one. */
-  progress: AdvanceProgress = { doneMs: 0, isOver: true, warnings: [] }
+  progress: AdvanceProgress = { doneMs: 0, isOver: true }
   #isStopping = false
 
   constructor(moveClock: MoveClock) {
@@ -30,12 +28,12 @@ export class BackgroundAdvance {
     if (typeof advanceMs !== 'number' || !(advanceMs > 0 && advanceMs <= advanceMsMax))
       throw new Error(`advanceMs must be a number above 0 and at most ${advanceMsMax}`)
     if (!this.progress.isOver) throw new Error('the clock is already being advanced: wait until that has finished')
-    this.progress = { doneMs: 0, isOver: false, warnings: [] }
+    this.progress = { doneMs: 0, isOver: false }
     this.#isStopping = false
     void this.#run(advanceMs)
   }
 
-  /** The advance ends at the time that its current batch of steps reaches. */
+  /** The advance ends at the time that its current call reaches. */
   stop(): void {
     this.#isStopping = true
   }
@@ -46,8 +44,8 @@ export class BackgroundAdvance {
       return !this.#isStopping
     }
     try {
-      const { warnings } = await advanceClockInSteps(this.#moveClock, advanceMs, handleProgress)
-      this.progress = { ...this.progress, isOver: true, warnings }
+      await advanceClockInSteps(this.#moveClock, advanceMs, handleProgress)
+      this.progress = { ...this.progress, isOver: true }
     } catch (error) {
       this.progress = { ...this.progress, isOver: true, error: (error as Error).message }
     }

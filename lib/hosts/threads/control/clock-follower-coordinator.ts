@@ -6,6 +6,7 @@
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RecordedRequest } from '../../../kubernetes/apiserver/index.js'
+import { type AdvancePlan, type BriefWait, jumpMsMax } from '../../../runtime/actor/index.js'
 import {
   type CloseLocalSocket,
   fitsSocketPath,
@@ -14,11 +15,10 @@ import {
   listenOnLocalSocket
 } from '../../../runtime/platform/index.js'
 import {
+  type AdvanceOptions,
   type AdvanceOutcome,
-  type AdvanceProgress,
   confirmActivity,
-  flushSocketReads,
-  type Stall
+  flushSocketReads
 } from '../../../runtime/threads/index.js'
 import type { ClusterActors } from '../read-only-cluster-views.js'
 import { chooseStepMs } from './clock-step-size.js'
@@ -49,18 +49,15 @@ export interface SkipParams {
    * If set, the call returns after the first API request that is not routine. Lease renewals, for example, are routine.
    */
   readonly untilRequest?: boolean
-  /**
-   * If set, the components' timeouts follow the clock too. `explore` leaves it off, because its API rules hold
-   * requests.
-   */
-  readonly movesTimeouts?: boolean
-  readonly progress?: AdvanceProgress | undefined
 }
 
-export interface SkipReply extends AdvanceOutcome {
+export interface SkipReply {
   readonly skippedMs: number
   readonly steps: number
 }
+
+/** An advance passes the components' retries. A skip moves only the time of day, and so has to wait for them. */
+type Purpose = 'advance' | 'skip'
 
 /** A standby takes over a Lease that it has not seen change for 15 s, so it must see several renewals in that time. */
 const replicaStepMsMax = 2_000
@@ -68,6 +65,8 @@ const busyMsMax = 30_000
 /** A component that retries for this long while nothing changes is assumed to be stuck, and stops counting as busy. */
 const retryWaitMsMax = 2_000
 const pollMsMax = 50
+/** How long an advance waits for what the programs do after its last step. */
+const consequencesMsMax = 2_000
 /** A sleep is skipped in steps of at most a hundredth of its length, or one second if that is longer. */
 const stepsPerSleep = 100
 const sleepStepMsMin = 1_000
@@ -82,6 +81,7 @@ export class ClockFollowers {
   #requestedAtMs = 0
   #retriesSinceMs: number | undefined
   #delayMs: number | undefined
+  #lastAdvance = { fromMs: 0, steps: 0 }
 
   constructor(cluster: FollowedCluster) {
     this.#cluster = cluster
@@ -108,7 +108,15 @@ export class ClockFollowers {
     await Promise.all([...this.#followers].map(follower => follower.catchUp(this.#aheadMs, true)))
   }
 
-  /** Rejects if the cluster or a program is never idle, unless `forMs` expires first. */
+  /** Continues an advance. Real time passes while a program is busy. */
+  advance(plan: AdvancePlan, options: AdvanceOptions): Promise<AdvanceOutcome> {
+    return this.#enqueue(() => this.#advance(plan, options))
+  }
+
+  /**
+   * Moves only the cluster's time of day, so that a request that an API rule holds does not time out. Rejects if the
+   * cluster or a program is never idle, unless `forMs` expires first.
+   */
   skip(params: SkipParams): Promise<SkipReply> {
     return this.#enqueue(() => this.#skip(params, skippedMs => params.ms - skippedMs))
   }
@@ -151,6 +159,32 @@ export class ClockFollowers {
       await this.#skip({ stepMsMax }, remainingMs).catch(() => sleep(pollMsMax))
   }
 
+  async #advance(
+    start: AdvancePlan,
+    { forMs = Number.POSITIVE_INFINITY, ...options }: AdvanceOptions
+  ): Promise<AdvanceOutcome> {
+    const { runtime } = this.#cluster
+    const endMs = performance.now() + forMs
+    const isOver = (): boolean => runtime.clock.nowMs() >= start.untilMs || performance.now() >= endMs
+    let plan = start
+    let skippedMs = 0
+    if (this.#lastAdvance.fromMs !== plan.fromMs) this.#lastAdvance = { fromMs: plan.fromMs, steps: 0 }
+    while ((await this.#untilIdle(isOver, 'advance')) && !isOver()) {
+      const untilMs = runtime.clock.nowMs() + this.#chooseStepMs(this.#lastAdvance.steps++, jumpMsMax(plan))
+      const outcome = await runtime.continueAdvance(plan, { ...options, untilMs, forMs, ignoresClients: true })
+      for (const follower of this.#followers) follower.behindMs += outcome.skippedMs
+      plan = outcome.plan
+      skippedMs += outcome.skippedMs
+      await this.#catchUp()
+    }
+    if (runtime.clock.nowMs() >= plan.untilMs) {
+      const settledByMs = performance.now() + consequencesMsMax
+      await this.#untilIdle(() => performance.now() >= settledByMs, 'advance')
+    }
+    this.#forceCatchUp()
+    return { plan, skippedMs }
+  }
+
   async #skip(params: Omit<SkipParams, 'ms'>, remainingMs: (skippedMs: number) => number): Promise<SkipReply> {
     const { runtime } = this.#cluster
     const { forMs = Number.POSITIVE_INFINITY, users = [], untilRequest = false } = params
@@ -159,26 +193,30 @@ export class ClockFollowers {
       performance.now() >= untilMs ||
       (untilRequest && this.#requests !== requests) ||
       !users.every(user => this.#follows(user))
-    const stalls: Stall[] = []
     let skippedMs = 0
-    let { steps = 0, progress } = params
-    for (; (await this.#untilIdle(shouldStop)) && remainingMs(skippedMs) > 0 && !shouldStop(); steps++) {
-      const stepMsMax = this.#hasReplicas ? Math.min(replicaStepMsMax, params.stepMsMax) : params.stepMsMax
-      const stepInput = { quietMs: runtime.clock.nowMs() - this.#requestedAtMs, steps, stepMsMax }
-      const timerSets = this.#unpaused.map(({ timers }) => timers.latest)
-      const stepMs = Math.min(remainingMs(skippedMs), chooseStepMs(stepInput, timerSets, this.#delayMs))
+    let { steps = 0 } = params
+    for (; (await this.#untilIdle(shouldStop, 'skip')) && remainingMs(skippedMs) > 0 && !shouldStop(); steps++) {
+      const stepMs = Math.min(remainingMs(skippedMs), this.#chooseStepMs(steps, params.stepMsMax))
       // A process that connects during the step gets the new time at once.
       for (const follower of this.#followers) follower.behindMs += stepMs
-      const keepsTimeouts = params.movesTimeouts !== true
-      const outcome = await runtime.advanceClock(stepMs, { stepMs, keepsTimeouts, progress })
-      progress = outcome.progress
-      stalls.push(...outcome.stalls)
+      await runtime.jumpTimeOfDay(stepMs)
       await this.#catchUp()
       skippedMs += stepMs
     }
-    // A paused program reads this command when it resumes.
+    this.#forceCatchUp()
+    return { skippedMs, steps }
+  }
+
+  #chooseStepMs(steps: number, limitMs: number): number {
+    const stepMsMax = this.#hasReplicas ? Math.min(replicaStepMsMax, limitMs) : limitMs
+    const quietMs = this.#cluster.runtime.clock.nowMs() - this.#requestedAtMs
+    const timerSets = this.#unpaused.map(({ timers }) => timers.latest)
+    return chooseStepMs({ quietMs, steps, stepMsMax }, timerSets, this.#delayMs)
+  }
+
+  /** A paused program reads this command when it resumes. */
+  #forceCatchUp(): void {
     for (const follower of this.#followers) if (follower.behindMs > 0) void follower.catchUp(this.#aheadMs, true)
-    return { skippedMs, steps, stalls, progress }
   }
 
   async #catchUp(): Promise<void> {
@@ -187,19 +225,19 @@ export class ClockFollowers {
   }
 
   /**
-   * Waits until everything is idle. Resolves to false if `shouldStop` ended the wait. It never resolves while the clock
-   * of an unpaused program lags behind the cluster's.
+   * Waits until everything is idle. Resolves to false if `shouldStop` ended the wait. A skip never resolves while the
+   * clock of an unpaused program lags behind the cluster's.
    */
-  async #untilIdle(shouldStop: () => boolean): Promise<boolean> {
+  async #untilIdle(shouldStop: () => boolean, purpose: Purpose): Promise<boolean> {
     for (const startedMs = performance.now(); ; ) {
-      const busy = await this.#findBusy()
+      const busy = await this.#findBusy(purpose)
       const waitedMs = performance.now() - startedMs
       const isBehind = this.#unpaused.some(({ behindMs }) => behindMs > 0)
       if (busy === undefined && !isBehind) return true
-      if (!isBehind && shouldStop()) return false
+      if ((!isBehind || purpose === 'advance') && shouldStop()) return false
       if (busy === undefined) await this.#catchUp()
       else await sleep(Math.min(pollMsMax, waitedMs / 8))
-      if (waitedMs < busyMsMax) continue
+      if (waitedMs < busyMsMax || purpose === 'advance') continue
       await this.synchronize()
       throw new Error(
         `the clock moves only while everything is idle, but ${busy ?? 'a program'} has been busy for ${busyMsMax / 1_000} s`
@@ -212,7 +250,7 @@ export class ClockFollowers {
    * programs through their relays to the cluster, and back. A message that was in flight at the first poll has, by the
    * second, changed a program's transfer counter or made its receiver busy.
    */
-  async #findBusy(): Promise<string | undefined> {
+  async #findBusy(purpose: Purpose): Promise<string | undefined> {
     const { where } = this.#cluster.runtime
     const followers = this.#unpaused
     const findBusyUser = async (isBusy: (state: string) => boolean): Promise<string | undefined> => {
@@ -224,19 +262,23 @@ export class ClockFollowers {
     const before = (await findBusyUser(state => state === 'busy')) ?? relaying()
     if (before !== undefined) return before
     await flushSocketReads(where)
-    const { isMoving, waits, delay } = await confirmActivity(where)
+    const { isMoving, waits, delay, throttled } = await confirmActivity(where)
     if (isMoving) return 'the cluster'
     this.#delayMs = delay?.inMs
-    // A store member's timer `wake` sends Raft's heartbeats, which never end.
-    const retrying = waits.find(({ name }) => name !== 'wake')
-    this.#retriesSinceMs = retrying && (this.#retriesSinceMs ?? performance.now())
-    if (retrying !== undefined && performance.now() - (this.#retriesSinceMs ?? 0) < retryWaitMsMax)
-      return retrying.address
+    const waiting = purpose === 'skip' ? (throttled ?? this.#findRetrying(waits)) : undefined
+    if (waiting !== undefined) return waiting
     return (
       relaying() ??
       (await findBusyUser(state => state !== 'idle')) ??
       (this.#unpaused.length > followers.length ? 'a new process' : undefined)
     )
+  }
+
+  #findRetrying(waits: readonly BriefWait[]): string | undefined {
+    // A store member's timer `wake` sends Raft's heartbeats, which never end.
+    const retrying = waits.find(({ name }) => name !== 'wake')
+    this.#retriesSinceMs = retrying && (this.#retriesSinceMs ?? performance.now())
+    return performance.now() - (this.#retriesSinceMs ?? 0) < retryWaitMsMax ? retrying?.address : undefined
   }
 
   /**

@@ -1,6 +1,6 @@
 // Waits until a cluster is idle, and skips the delays that pods are waiting for and the back-off of informers.
 //
-// Messages in flight, open requests and runnable threads are certain signs of work, and are always waited for. An
+// Messages in flight, open or throttled requests and runnable threads are certain signs of work, and are waited for. An
 // actor's short timer is probably a retry, and is waited for while objects still change. The timers of external
 // programs are invisible, so only a quiet period covers them. A delay is skipped only when everything is quiet, so that
 // all components have seen the state before it.
@@ -13,7 +13,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RecordedRequest, ServerProtocol } from '../../../kubernetes/apiserver/index.js'
-import type { Activity, BriefWait, Ref } from '../../../runtime/actor/index.js'
+import { type Activity, type BriefWait, preciseJumpMs, type Ref } from '../../../runtime/actor/index.js'
 import { busyDetectionWarning, isProgramBusy } from '../../../runtime/platform/index.js'
 import { confirmActivity, sampleActivity } from '../../../runtime/threads/index.js'
 import type { ClusterInfo } from '../read-only-cluster-views.js'
@@ -187,8 +187,10 @@ class Settler {
     const starting = this.#realNodes().find(node => Number(runtime.facts.of(`${node}/runc`)?.working) > 0)
     if (starting !== undefined) return this.#recordActivity(`${starting} pulls images, or starts or stops containers`)
     if (this.#isStartingMock()) return this.#recordActivity('a mock is starting')
-    const { isMoving, waits, delay, isBackingOff } = await (isExact ? confirmActivity : sampleActivity)(runtime.where)
+    const activity = await (isExact ? confirmActivity : sampleActivity)(runtime.where)
+    const { isMoving, waits, delay, isBackingOff, throttled } = activity
     if (isMoving) return { busy: ['messages are in flight between components'] }
+    if (throttled !== undefined) return this.#recordActivity(`${throttled} waits for its rate limit`)
     if (delay?.isSkippable === true && delay.inMs <= 0) {
       await runtime.skipDelays(0)
       return this.#recordActivity('a controller starts')
@@ -264,7 +266,7 @@ class Settler {
       const { followers } = this.#cluster
       await (followers?.hasFollowers
         ? followers.skip({ ms: inMs, stepMsMax: 1_000, forMs: overtimeMs })
-        : runtime.advanceClock(Math.max(0, inMs), { keepsTimeouts: true }))
+        : runtime.jumpTimeOfDay(Math.max(0, inMs), preciseJumpMs))
     }
     await this.#waitForPauseInTurns()
     this.#recordActivity('pods are starting or stopping')

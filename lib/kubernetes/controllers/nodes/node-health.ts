@@ -20,7 +20,7 @@ export interface Heartbeat {
   readonly renewTime: string
   /** Set after the cluster's own clock was set back. The next renewal then counts even if it is earlier. */
   readonly acceptsEarlier?: true
-  readonly seenMs: number // The time of the observation, on the cluster's clock.
+  readonly seenMs: number // The time of the observation, on the controller's monotonic clock.
 }
 
 export function observeHeartbeat(old: Heartbeat | undefined, node: Node, renewTime: string, nowMs: number): Heartbeat {

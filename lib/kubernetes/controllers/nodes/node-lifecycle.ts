@@ -92,6 +92,11 @@ class NodeLifecycleController {
   #allZonesDown = false
   #isCheckingHealth = false
   #checkStartedMs = 0
+  /**
+   * The clock that measures a node's silence. As upstream's, it is monotonic, so setting the time of day does not move
+   * it. Its speed follows `clock scale`, as that of the checks and of the kubelets' heartbeats does.
+   */
+  #monitoredMs = 0
   #nextCheckMs = 0
 
   constructor(scope: ControllerScope) {
@@ -123,32 +128,24 @@ class NodeLifecycleController {
   // frequent renewals cause no extra work.
   *#monitorNodeHealth(): Flow<void> {
     const { ctx, options } = this.#scope
-    let lastMs = ctx.clusterMs
-    for (;;) {
+    for (let { nowMs, clusterMs } = ctx; ; ) {
       this.#nextCheckMs = ctx.clusterMs + options.nodeMonitorPeriodMs
-      const { nowMs, skippedMs } = ctx
+      const asleepAtMs = ctx.nowMs
       yield { step: 'sleep', clock: 'cluster', delayMs: options.nodeMonitorPeriodMs }
-      // A forward jump in time, because the clock was advanced or the machine slept, must not count as missed
-      // heartbeats. A pause does count, as upstream.
-      const sleptMs = ctx.nowMs - nowMs - (ctx.skippedMs - skippedMs)
-      const clockJumpMs = ctx.clusterMs - lastMs - Math.max(sleptMs, 2 * options.nodeMonitorPeriodMs)
-      // If the clock was set back, reset the heartbeat times. A heartbeat in the future would keep its node from timing
-      // out.
-      if (ctx.clusterMs < lastMs)
-        for (const [name, heartbeat] of this.#heartbeats)
-          this.#heartbeats.set(name, {
-            ...heartbeat,
-            renewTime: this.#renewTimeOf(name),
-            acceptsEarlier: true,
-            seenMs: ctx.clusterMs
-          })
-      lastMs = ctx.clusterMs
-      if (clockJumpMs > 0)
-        for (const [name, heartbeat] of this.#heartbeats)
-          this.#heartbeats.set(name, { ...heartbeat, seenMs: heartbeat.seenMs + clockJumpMs })
-      const wasPaused = sleptMs > Math.max(options.nodeMonitorGracePeriodMs, pauseMsMin)
+      const wasPaused = ctx.nowMs - asleepAtMs > Math.max(options.nodeMonitorGracePeriodMs, pauseMsMin)
+      const elapsedMs = Math.min(ctx.nowMs - nowMs, ctx.clusterMs - clusterMs)
+      this.#monitoredMs += Math.max(options.nodeMonitorPeriodMs, elapsedMs)
+      if (ctx.clusterMs < clusterMs) this.#acceptEarlierRenewals()
+      nowMs = ctx.nowMs
+      clusterMs = ctx.clusterMs
       if (this.#scope.synced) yield* this.#checkHealth(wasPaused)
     }
+  }
+
+  /** After the clock was set back, a Lease's next renewal is earlier than its last one. */
+  #acceptEarlierRenewals(): void {
+    for (const [name, heartbeat] of this.#heartbeats)
+      this.#heartbeats.set(name, { ...heartbeat, renewTime: this.#renewTimeOf(name), acceptsEarlier: true })
   }
 
   /** After a pause, upstream's check runs before its watch has caught up, and so finds every Lease old. */
@@ -263,19 +260,18 @@ class NodeLifecycleController {
   #isHeartbeatOverdue(node: Node, wasPaused: boolean): boolean {
     const { ctx, options } = this.#scope
     const name = node.metadata.name ?? ''
-    const nowMs = ctx.clusterMs
+    const nowMs = this.#monitoredMs
     const known = this.#heartbeats.get(name)
     const lastHeartbeat =
       (wasPaused ? known : undefined) ?? observeHeartbeat(known, node, this.#renewTimeOf(name), nowMs)
     this.#heartbeats.set(name, lastHeartbeat)
     const graceMs = hasReported(node) ? options.nodeMonitorGracePeriodMs : options.nodeStartupGracePeriodMs
     // For a node that has never reported its status, the grace period starts at its creation.
-    const sinceMs = hasReported(node)
-      ? lastHeartbeat.seenMs
-      : Math.min(lastHeartbeat.seenMs, parseTime(node.metadata.creationTimestamp ?? '') ?? lastHeartbeat.seenMs)
+    const createdMs = hasReported(node) ? undefined : parseTime(node.metadata.creationTimestamp ?? '')
+    if (createdMs !== undefined && ctx.clusterMs >= createdMs + graceMs) return true
     // The comparison is inclusive so that the check at the end of the grace period gives the same result with exact
     // virtual timers as with real timers, which fire slightly late.
-    return nowMs >= sinceMs + graceMs
+    return nowMs >= lastHeartbeat.seenMs + graceMs
   }
 
   /** Sets the node's conditions to Unknown. Returns the updated node, or the original if nothing was written. */
@@ -285,7 +281,7 @@ class NodeLifecycleController {
     if (conditions === node.status?.conditions) return node
     if (this.#scope.gates.has('NodeControllerLeaseCircuitBreaker') && !(yield* this.#isLeaseCurrent(node))) return node
     const { name = '' } = node.metadata
-    const silentMs = ctx.clusterMs - (this.#heartbeats.get(name)?.seenMs ?? ctx.clusterMs)
+    const silentMs = this.#monitoredMs - (this.#heartbeats.get(name)?.seenMs ?? this.#monitoredMs)
     const why = attributeUnreachable(node, this.#leases.store.get(`${leaseNamespace}/${name}`), silentMs, ctx.clusterMs)
     const unreachable = { ...node, status: { ...node.status, conditions: [...conditions] } }
     const result = yield* this.#scope.because(why, client.updateStatus(resources.nodes, unreachable))
@@ -397,7 +393,7 @@ class NodeLifecycleController {
     // The fault may have been the control plane's, so every node gets a whole grace period to show that it is alive.
     if (this.#allZonesDown && !allDown)
       for (const [name, heartbeat] of this.#heartbeats)
-        this.#heartbeats.set(name, { ...heartbeat, seenMs: ctx.clusterMs })
+        this.#heartbeats.set(name, { ...heartbeat, seenMs: this.#monitoredMs })
     this.#allZonesDown = allDown
     for (const zone of this.#zones.keys()) if (!counts.has(zone)) this.#zones.delete(zone)
     for (const [name, { ready, failed }] of counts) {

@@ -162,9 +162,9 @@ export class NodeAgent {
 
   /** Sleeps on the cluster clock, and notices if the kubelet was paused meanwhile. */
   *#sleep(delayMs: number): Flow<void> {
-    const { nowMs, skippedMs } = this.#ctx
+    const { nowMs } = this.#ctx
     yield* sleep('cluster', delayMs)
-    const sleptMs = this.#ctx.nowMs - nowMs - (this.#ctx.skippedMs - skippedMs)
+    const sleptMs = this.#ctx.nowMs - nowMs
     if (sleptMs < delayMs + pauseMsMin) return
     this.#resumedAtMs = this.#ctx.nowMs
     this.#checkedAtMs = this.#ctx.clusterMs

@@ -32,8 +32,9 @@ const identity: Segment = { what: 'clock', atUs: 0, clusterMs: 0, scale: 1, step
 
 export class ClusterTime {
   #records: ClockRecord[] = []
-  /** The index is built for the first query after a change. */
-  #index: { readonly segments: readonly Segment[]; readonly advances: readonly ClockAdvance[] } | undefined
+  /** The segments and the runs of steps are built on demand, and cover a prefix of the records. */
+  #segments: Segment[] = []
+  #runs: ClockAdvance[] = []
 
   constructor(records: readonly ClockRecord[] = []) {
     for (const record of records) this.add(record)
@@ -50,20 +51,24 @@ export class ClusterTime {
 
   /** The advances in time order. The last one may still be going on. */
   get advances(): readonly ClockAdvance[] {
-    return this.#indexed.advances
+    this.#extendIndex()
+    return this.#runs.filter(({ byUs }) => byUs >= advanceUsMin)
   }
 
   /** Records may arrive in any order. */
   add(record: ClockRecord): void {
-    this.#records.splice(countUpTo(this.#records, record.atUs), 0, record)
+    const { length } = this.#records
+    const at = countUpTo(this.#records, record.atUs)
+    this.#records.splice(at, 0, record)
     this.#records = thinClockRecords(this.#records)
-    this.#index = undefined
+    const isAppended = at === length && this.#records.length === length + 1
+    if (!isAppended) this.#dropIndex()
   }
 
   /** Discards the records after this time. */
   truncate(us: number): void {
     this.#records.length = countUpTo(this.#records, us)
-    this.#index = undefined
+    this.#dropIndex()
   }
 
   /** Returns what the cluster's clock showed at a trace time, in milliseconds since 1970. */
@@ -82,46 +87,38 @@ export class ClusterTime {
   }
 
   #segmentAt(us: number): Segment {
-    const { segments } = this.#indexed
-    return segments[Math.max(0, countUpTo(segments, us) - 1)] ?? identity
+    this.#extendIndex()
+    return this.#segments[Math.max(0, countUpTo(this.#segments, us) - 1)] ?? identity
   }
 
-  get #indexed() {
-    if (this.#index === undefined) {
-      const segments = segmentsOf(this.#records)
-      this.#index = { segments, advances: advancesOf(segments) }
+  #dropIndex(): void {
+    this.#segments = []
+    this.#runs = []
+  }
+
+  #extendIndex(): void {
+    while (this.#segments.length < this.#records.length) {
+      const previous = this.#segments.at(-1)
+      const segment = segmentAfter(previous, this.#records[this.#segments.length] as ClockRecord)
+      this.#segments.push(segment)
+      this.#addStep(segment.atUs, segment.steppedUs - (previous?.steppedUs ?? 0))
     }
-    return this.#index
+  }
+
+  #addStep(atUs: number, stepUs: number): void {
+    if (stepUs === 0) return
+    const last = this.#runs.at(-1)
+    if (last !== undefined && atUs - last.untilUs <= stepGapUsMax)
+      this.#runs[this.#runs.length - 1] = { sinceUs: last.sinceUs, untilUs: atUs, byUs: last.byUs + stepUs }
+    else this.#runs.push({ sinceUs: atUs, untilUs: atUs, byUs: stepUs })
   }
 }
 
 const elapsedUsAt = ({ atUs, elapsedUs, scale }: Segment, us: number): number => elapsedUs + (us - atUs) * scale
 
-function segmentsOf(records: readonly ClockRecord[]): Segment[] {
-  const segments: Segment[] = []
-  for (const record of records) {
-    const previous = segments.at(-1)
-    if (previous === undefined) {
-      segments.push({ ...record, steppedUs: 0, elapsedUs: record.atUs * record.scale })
-      continue
-    }
-    const jumpUs = Math.round((record.clusterMs - readClockMs(previous, record.atUs)) * 1000)
-    const stepUs = jumpUs >= stepUsMin ? jumpUs : 0
-    const elapsedUs = elapsedUsAt(previous, record.atUs) + stepUs
-    segments.push({ ...record, steppedUs: previous.steppedUs + stepUs, elapsedUs })
-  }
-  return segments
-}
-
-function advancesOf(segments: readonly Segment[]): ClockAdvance[] {
-  const advances: ClockAdvance[] = []
-  for (const [index, { atUs, steppedUs }] of segments.entries()) {
-    const stepUs = steppedUs - (segments[index - 1]?.steppedUs ?? 0)
-    if (stepUs === 0) continue
-    const last = advances.at(-1)
-    if (last !== undefined && atUs - last.untilUs <= stepGapUsMax)
-      advances[advances.length - 1] = { sinceUs: last.sinceUs, untilUs: atUs, byUs: last.byUs + stepUs }
-    else advances.push({ sinceUs: atUs, untilUs: atUs, byUs: stepUs })
-  }
-  return advances.filter(({ byUs }) => byUs >= advanceUsMin)
+function segmentAfter(previous: Segment | undefined, record: ClockRecord): Segment {
+  if (previous === undefined) return { ...record, steppedUs: 0, elapsedUs: record.atUs * record.scale }
+  const jumpUs = Math.round((record.clusterMs - readClockMs(previous, record.atUs)) * 1000)
+  const stepUs = jumpUs >= stepUsMin ? jumpUs : 0
+  return { ...record, steppedUs: previous.steppedUs + stepUs, elapsedUs: elapsedUsAt(previous, record.atUs) + stepUs }
 }

@@ -1,8 +1,9 @@
 // Changes the cluster clock. Changes are serialized, so that all threads have seen one before the next is made.
 
-import { fineStepMs } from '../../actor/index.js'
+import type { AdvancePlan } from '../../actor/index.js'
 import type { ThreadRegistry } from '../main/thread-registry.js'
-import { Advance, type AdvanceOptions, type AdvanceOutcome, fireDueTimers } from './advance.js'
+import { type AdvanceOptions, type AdvanceOutcome, advance, jumpTimeOfDay } from './advance.js'
+import { ClockStepper, fireDueTimers } from './clock-stepper.js'
 import type { ClusterClock } from './cluster-clock.js'
 
 /** What will take the cluster clock ahead of real time. */
@@ -20,7 +21,7 @@ export class ClockController {
   readonly #onChange: () => void
   #pendingChanges: Promise<unknown> = Promise.resolve()
   #holds = 0
-  #running: { readonly advance: Advance; readonly byMs: number } | undefined
+  #running: { readonly stepper: ClockStepper; readonly byMs: number } | undefined
 
   /** `onChange` is called as soon as the clock's time or speed has changed. */
   constructor(clock: ClusterClock, registry: ThreadRegistry, onChange: () => void) {
@@ -30,7 +31,7 @@ export class ClockController {
   }
 
   get plan(): ClockPlan {
-    const advanceMs = this.#running === undefined ? 0 : this.#running.byMs - this.#running.advance.movedMs
+    const advanceMs = this.#running === undefined ? 0 : this.#running.byMs - this.#running.stepper.movedMs
     return { advanceMs, scale: this.#clock.scale }
   }
 
@@ -41,26 +42,31 @@ export class ClockController {
     })
   }
 
-  async advance(byMs: number, options: Partial<AdvanceOptions>): Promise<AdvanceOutcome> {
-    const { stepMs = fineStepMs, keepsTimeouts = false, progress } = options
-    if (!(byMs >= 0)) throw new RangeError(`cluster time never runs backwards: it cannot be advanced by ${byMs} ms`)
-    const host = {
+  advance(plan: AdvancePlan, options: AdvanceOptions): Promise<AdvanceOutcome> {
+    return this.#enqueue(() => {
+      const byMs = Math.min(plan.untilMs, options.untilMs ?? plan.untilMs) - this.#clock.nowMs()
+      return this.#move(Math.max(0, byMs), stepper => advance(stepper, this.#clock, plan, options))
+    })
+  }
+
+  jumpTimeOfDay(byMs: number, stepMs: number): Promise<void> {
+    return this.#enqueue(() => this.#move(byMs, stepper => jumpTimeOfDay(stepper, byMs, stepMs)))
+  }
+
+  async #move<V>(byMs: number, takeSteps: (stepper: ClockStepper) => Promise<V>): Promise<V> {
+    this.beforeChange({ advanceMs: byMs, scale: this.#clock.scale })
+    const stepper = new ClockStepper({
       clock: this.#clock,
       registry: this.#registry,
       isChanging: () => this.#holds > 0,
       onMoved: this.#onChange
-    }
-    if (byMs === 0) return { stalls: [], progress }
-    return this.#enqueue(() => this.#run(new Advance(host, { stepMs, keepsTimeouts, progress }), byMs))
-  }
-
-  async #run(advance: Advance, byMs: number): Promise<AdvanceOutcome> {
-    this.beforeChange({ advanceMs: byMs, scale: this.#clock.scale })
-    this.#running = { advance, byMs }
+    })
+    this.#running = { stepper, byMs }
     try {
-      return await advance.run(byMs)
+      return await takeSteps(stepper)
     } finally {
       this.#running = undefined
+      await stepper.finish()
     }
   }
 

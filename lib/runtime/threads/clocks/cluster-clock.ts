@@ -7,6 +7,8 @@
 // A thread's monotonic clock is its own `performance.now()` plus the time that advances have skipped, so only durations
 // can be passed between threads.
 
+import { setImmediate as nextIteration } from 'node:timers/promises'
+
 const sequenceSlot = 0
 const heldSlot = 1 // Like the sequence, this is a 32-bit word. The other slots hold 64-bit numbers.
 const realBaseSlot = 1
@@ -14,7 +16,8 @@ const clusterBaseSlot = 2
 const scaleSlot = 3
 const setBackSlot = 4 // The total amount by which the clock has been set back. The other slots do not include it.
 const skippedSlot = 5
-export const clockBytes = 48
+const idleCountSlot = 12 // This is a 32-bit word too.
+export const clockBytes = 56
 export const scaleMax = 60
 
 /** Milliseconds of the machine's monotonic clock, the same in every thread. */
@@ -49,7 +52,7 @@ export class ClusterClock {
   #backMs: number
 
   constructor(shared: SharedArrayBuffer) {
-    this.#ints = new Int32Array(shared, 0, 2)
+    this.#ints = new Int32Array(shared)
     this.#floats = new Float64Array(shared)
     this.#backMs = this.#floats[setBackSlot] as number
   }
@@ -104,6 +107,22 @@ export class ClusterClock {
   /** Blocks the thread until `whileHeld` has returned, which takes microseconds. */
   waitWhileHeld(): void {
     while (Atomics.load(this.#ints, heldSlot) === 1) Atomics.wait(this.#ints, heldSlot, 1)
+  }
+
+  /** This number changes whenever a thread becomes idle during an advance. */
+  get idleCount(): number {
+    return Atomics.load(this.#ints, idleCountSlot)
+  }
+
+  reportIdle(): void {
+    Atomics.add(this.#ints, idleCountSlot, 1)
+    Atomics.notify(this.#ints, idleCountSlot)
+  }
+
+  /** Resolves when `idleCount` has changed, or after the timeout. */
+  async untilThreadIsIdle(idleCount: number, timeoutMs: number): Promise<void> {
+    const { async, value } = Atomics.waitAsync(this.#ints, idleCountSlot, idleCount, timeoutMs)
+    await (async ? value : nextIteration())
   }
 
   get scale(): number {

@@ -3,26 +3,20 @@
 //
 // At other times nothing is published, so a batch of turns pays only for reading one word.
 
+import { type StepLimits, timerLengthsMs } from '../../actor/index.js'
+
 /** The times on the monotonic clock are the same in every thread: `machineMs()` plus the skipped time. */
-export interface IdleThread {
-  /** When the next timer on each clock is due. */
-  readonly clusterDueMs: number
-  readonly monotonicDueMs: number
-  /** When the first short wait of an actor ends. */
-  readonly briefDueMs: number
-  /** When the first message on a slow link arrives, save on a slow disk ends, or exact timer of an actor is due. */
-  readonly exactDueMs: number
-  readonly isDisturbed: boolean
-  /** When the oldest pending I/O began, or Infinity if there is none. */
-  readonly ioSinceMs: number
-  /** This number changes whenever the thread does I/O through a port. */
-  readonly portTurns: number
+export interface IdleThread extends StepLimits {
+  /** How many writes this thread has recorded for components and for other clients, without the routine ones. */
+  readonly componentWrites: number
+  readonly clientWrites: number
 }
 
 const observedSlot = 0
 const idleSlot = 1
 const wordCount = 2
-const numberCount = 7
+const fieldCount = 9
+const numberCount = fieldCount + timerLengthsMs.length
 export const stepStatusBytes = 4 * wordCount + 8 * numberCount
 
 export class StepStatus {
@@ -45,27 +39,31 @@ export class StepStatus {
     Atomics.store(this.#words, observedSlot, Number(isObserved))
   }
 
-  /** This is undefined while the thread is running. */
-  get idle(): IdleThread | undefined {
-    if (!this.isObserved || Atomics.load(this.#words, idleSlot) === 0) return undefined
-    const [
-      clusterDueMs = 0,
-      monotonicDueMs = 0,
-      briefDueMs = 0,
-      exactDueMs = 0,
-      requests,
-      ioSinceMs = 0,
-      portTurns = 0
-    ] = this.#numbers
+  get isIdle(): boolean {
+    return this.isObserved && Atomics.load(this.#words, idleSlot) === 1
+  }
+
+  /** What the thread waited for when it last became idle. */
+  get idle(): IdleThread {
+    const at = (index: number): number => this.#numbers[index] as number
     return {
-      clusterDueMs,
-      monotonicDueMs,
-      briefDueMs,
-      exactDueMs,
-      isDisturbed: requests === 1,
-      ioSinceMs,
-      portTurns
+      monotonicDueMs: at(0),
+      requestSinceMs: at(1),
+      briefSinceMs: at(2),
+      hasLongRetry: at(3) === 1,
+      awaitsIo: at(4) === 1,
+      incarnations: at(5),
+      portTurns: at(6),
+      componentWrites: at(7),
+      clientWrites: at(8),
+      clusterDueMs: timerLengthsMs.map((_, index) => at(fieldCount + index))
     }
+  }
+
+  /** Whether the thread is idle although one of its timers is due by these times. */
+  isDue(monotonicMs: number, clusterMs: number): boolean {
+    const numbers = this.#numbers
+    return this.isIdle && ((numbers[0] as number) <= monotonicMs || (numbers[fieldCount] as number) <= clusterMs)
   }
 
   publishRunning(): void {
@@ -74,8 +72,18 @@ export class StepStatus {
 
   /** Call this when the thread is observed, has sent its messages and has nothing to run. */
   publishIdle(thread: IdleThread): void {
-    const { clusterDueMs, monotonicDueMs, briefDueMs, exactDueMs, isDisturbed, ioSinceMs, portTurns } = thread
-    this.#numbers.set([clusterDueMs, monotonicDueMs, briefDueMs, exactDueMs, Number(isDisturbed), ioSinceMs, portTurns])
+    this.#numbers.set([
+      thread.monotonicDueMs,
+      thread.requestSinceMs,
+      thread.briefSinceMs,
+      Number(thread.hasLongRetry),
+      Number(thread.awaitsIo),
+      thread.incarnations,
+      thread.portTurns,
+      thread.componentWrites,
+      thread.clientWrites
+    ])
+    this.#numbers.set(thread.clusterDueMs, fieldCount)
     Atomics.store(this.#words, idleSlot, 1)
   }
 }

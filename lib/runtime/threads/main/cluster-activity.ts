@@ -45,5 +45,6 @@ export async function sampleActivity(registry: ThreadRegistry): Promise<Activity
   if (all.some(({ isMoving }) => isMoving)) return busyActivity
   const [delay] = all.flatMap(activity => activity.delay ?? []).sort((a, b) => a.inMs - b.inMs)
   const isBackingOff = all.some(activity => activity.isBackingOff)
-  return { isMoving: false, waits: all.flatMap(({ waits }) => waits), delay, isBackingOff }
+  const throttled = all.find(activity => activity.throttled !== undefined)?.throttled
+  return { isMoving: false, waits: all.flatMap(({ waits }) => waits), delay, isBackingOff, throttled }
 }

@@ -134,7 +134,7 @@ export class ThreadHandle {
       setup.ordinal,
       setup.name,
       control,
-      createRemoteProxy<ThreadControl>(worker),
+      createRemoteProxy<ThreadControl>(worker, ['wake']),
       worker,
       ended
     )
@@ -241,11 +241,6 @@ export class ThreadHandle {
   /** Returns what an actor is doing, or undefined if the thread is paused or stuck. */
   inspectActor(address: string, object?: string): Promise<ActorInspection | undefined> {
     return this.#unlessStuck(thread => thread.inspectActor(address, object))
-  }
-
-  /** Returns an actor that waits for real I/O, or undefined if there is none or the thread does not respond. */
-  awaitingIo(): Promise<string | undefined> {
-    return this.#unlessStuck(thread => thread.awaitingIo())
   }
 
   async #unlessStuck<V>(call: (thread: ThreadControl) => Promise<V>): Promise<V | undefined> {

@@ -4,7 +4,7 @@
 
 import { formatDuration } from '../../../runtime/std/index.js'
 import { type ClockAdvance, type RunClock, skipsOf, totalAdvanceMs } from '../probe/index.js'
-import { awaitResult, type ExperimentHost, type Task } from './cluster-interface.js'
+import { type AdvanceResult, awaitResult, type ExperimentHost, type Task } from './cluster-interface.js'
 
 /** An hour of a small cluster costs about 30 s to simulate, so a run of days must skip most of its time. */
 const passedMsMax = 3_600_000
@@ -22,7 +22,6 @@ export class ClockSteps {
   /** The times are those of the host's clock. */
   readonly #finished: ClockAdvance[] = []
   readonly #running = new Set<Progress>()
-  readonly #hostWarnings = new Set<string>()
   #passedMs = 0
 
   constructor(host: ExperimentHost) {
@@ -48,9 +47,8 @@ export class ClockSteps {
     if (passing !== undefined) this.#passedMs += byMs
     this.#running.add(step)
     try {
-      const result = yield* awaitResult(passing ?? host.advanceClock(byMs), path)
-      for (const warning of result?.warnings ?? []) this.#hostWarnings.add(warning)
-      this.#finished.push({ ...step, untilMs: host.nowMs() })
+      const result = yield* awaitResult<AdvanceResult | undefined>(passing ?? host.advanceClock(byMs), path)
+      this.#finished.push({ ...step, byMs: result?.skippedMs ?? byMs, untilMs: host.nowMs() })
     } finally {
       this.#running.delete(step)
     }
@@ -71,14 +69,10 @@ export class ClockSteps {
   }
 
   warnings(callers: { readonly hasProbes: boolean; readonly hasWorkload: boolean }): string[] {
-    const warnings = [...this.#hostWarnings]
+    const warnings: string[] = []
     const skippedMs = totalAdvanceMs(skipsOf(this.clockSince(0)))
     const skipped = formatDuration(skippedMs)
     const isSimulated = this.#host.name === 'simulator'
-    if (skippedMs > 0 && isSimulated)
-      warnings.push(
-        `${skipped} were skipped instead of simulated, so no request timed out and no election ran during that time. Beyond ${formatDuration(passedMsMax)} of \`clock\` steps, only those of up to ${formatDuration(shortStepMsMax)} are simulated: use \`wait\` to simulate more`
-      )
     if (skippedMs > 0 && callers.hasProbes)
       warnings.push(
         `the probes did not call while the clock advanced by ${skipped}, so their counts and bounds leave that time out${isSimulated ? '' : ': use `wait` or --sim to measure it'}`

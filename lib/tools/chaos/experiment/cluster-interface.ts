@@ -48,8 +48,8 @@ export interface ExperimentHost {
   controllerCrashes?(): PendingResult<Readonly<Record<string, ControllerCrash>> | undefined>
   /** Removes a controller and its RBAC objects. This is absent if no cluster of this host outlives a run. */
   removeController?(name: string): PendingResult<unknown>
-  /** Moves the cluster's clock ahead of the host's time. */
-  advanceClock(byMs: number): PendingResult<AdvanceResult | undefined>
+  /** Lets time pass for the cluster, and skips as much of it as the cluster allows. */
+  advanceClock(byMs: number): PendingResult<AdvanceResult>
   /** Lets the host's time pass, but not for the durations of faults. This is absent if the time is real. */
   passTime?(byMs: number): PendingResult<undefined>
   /** Answers as `kabuki why` does. It fails if the record has no change of the object. */
@@ -111,8 +111,8 @@ export interface RecordedHistory {
 }
 
 export interface AdvanceResult {
-  /** What could not follow the clock. */
-  readonly warnings: readonly string[]
+  /** How far the cluster's clock has moved ahead of the host's time. */
+  readonly skippedMs: number
 }
 
 export interface ContainerCommand {

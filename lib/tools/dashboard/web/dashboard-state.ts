@@ -71,13 +71,9 @@ const simulatedAdvance = (sinceUs: number, untilUs: number): ClockAdvance => ({
   byUs: untilUs - sinceUs + 1
 })
 
-/** Warnings count as errors, so that they stay until the user has read them. */
-const describeAdvanceResult = ({ doneMs, warnings }: AdvanceResult): Notice => ({
-  text: [
-    `The clock has advanced by ${formatDurationUs(doneMs * 1000)}.`,
-    ...warnings.map(text => `Warning: ${text}`)
-  ].join('\n'),
-  isError: warnings.length > 0
+const describeAdvanceResult = ({ doneMs }: AdvanceResult): Notice => ({
+  text: `The clock has advanced by ${formatDurationUs(doneMs * 1000)}.`,
+  isError: false
 })
 
 export class DashboardState {

@@ -68,9 +68,9 @@ export class LiveSource implements DashboardSource {
   async advanceClock(advanceMs: number, onProgress: (doneMs: number) => boolean): Promise<AdvanceResult> {
     let text = await fetchFromCluster('advance/start', { advanceMs })
     for (;;) {
-      const { doneMs, isOver, warnings, error } = JSON.parse(text)
+      const { doneMs, isOver, error } = JSON.parse(text)
       if (error !== undefined) throw new Error(error)
-      if (isOver) return { doneMs, warnings }
+      if (isOver) return { doneMs }
       await new Promise(resolve => setTimeout(resolve, advancePollMs))
       text = await (onProgress(doneMs) ? fetchFromCluster('advance') : fetchFromCluster('advance/stop', {}))
     }

@@ -188,7 +188,7 @@ class SimulationSource implements DashboardSource, TimeControl, RunPair {
     return new Promise(resolve => {
       const end = (): void => {
         this.#advance = undefined
-        resolve({ doneMs: doneMs(), warnings: [] })
+        resolve({ doneMs: doneMs() })
       }
       const update = (): void => {
         if (doneMs() >= byMs || !onProgress(doneMs())) this.playUntil(run.nowUs)

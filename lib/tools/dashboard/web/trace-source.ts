@@ -93,8 +93,6 @@ export interface ControlPlaneChoice {
 
 export interface AdvanceResult {
   readonly doneMs: number
-  /** What could not follow the clock. */
-  readonly warnings: readonly string[]
 }
 
 export interface FaultsSnapshot {

@@ -9,18 +9,21 @@ async function finalProgress(advance) {
   return advance.progress
 }
 
-t.test('an advance reports its warnings, and a second one is rejected while it runs', async t => {
-  const advance = new BackgroundAdvance(async () => ({ stalls: [{ reason: 'busy', name: 'a/store', ms: 5000 }] }))
+/** Each call lets a minute pass. */
+async function moveClock({ advanceMs, plan = { remainingMs: advanceMs } }) {
+  const remainingMs = Math.max(0, plan.remainingMs - 60_000)
+  return { plan: { remainingMs }, remainingMs, skippedMs: 60_000 }
+}
+
+t.test('an advance reports its progress, and a second one is rejected while it runs', async t => {
+  const advance = new BackgroundAdvance(moveClock)
   advance.start(360_000)
   t.throws(() => advance.start(1000), /already being advanced/)
-  const { doneMs, warnings } = await finalProgress(advance)
-  t.equal(doneMs, 360_000)
-  t.equal(warnings.length, 1)
-  t.match(warnings[0], /a\/store was too busy/)
+  t.strictSame(await finalProgress(advance), { doneMs: 360_000, isOver: true })
 })
 
 t.test('a stopped advance ends early, and the next one runs in full', async t => {
-  const advance = new BackgroundAdvance(async () => ({}))
+  const advance = new BackgroundAdvance(moveClock)
   advance.start(3_600_000)
   advance.stop()
   t.ok((await finalProgress(advance)).doneMs < 3_600_000)

@@ -93,7 +93,7 @@ class SimHarness implements Harness {
   }
 
   async advanceCluster(ms: number): Promise<void> {
-    this.#world.advanceCluster(ms)
+    this.#world.jumpTimeOfDay(ms)
   }
 
   async counters(thread: string): Promise<{ deadLetters: number; refused: number; expired: number }> {

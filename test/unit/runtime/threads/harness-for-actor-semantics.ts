@@ -3,6 +3,7 @@
 
 import { ClusterRuntime } from '../../../../lib/hosts/threads/index.js'
 import type { Outcome, Ref } from '../../../../lib/runtime/actor/index.js'
+import { planAdvance } from '../../../../lib/runtime/actor/index.js'
 import { networkFaultsOf, type RuntimeOptions } from '../../../../lib/runtime/threads/index.js'
 import type { FaultTarget, Harness, LogLine } from '../actor/harness.js'
 import type { PuppetArgs, PuppetProtocol } from '../actor/test-actors.js'
@@ -82,7 +83,11 @@ export class HostHarness implements Harness {
   }
 
   advanceCluster(ms: number): Promise<void> {
-    return this.runtime.advanceClock(ms, { stepMs: ms, keepsTimeouts: true })
+    return this.runtime.jumpTimeOfDay(ms)
+  }
+
+  async advance(ms: number): Promise<void> {
+    await this.runtime.continueAdvance(planAdvance(this.runtime.clock.nowMs(), ms))
   }
 
   readonly setLinks: Harness['setLinks'] = (links, stalled) => this.runtime.setFaults(networkFaultsOf(links, stalled))

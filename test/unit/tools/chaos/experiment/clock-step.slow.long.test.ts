@@ -71,9 +71,14 @@ t.test('if time is skipped, every report shows the time of the cluster and says 
   const experiment = read(`probes: [{ call: api/read, longestOutage: { atMost: 1s } }]
 steps: [{ wait: 1s }, { clock: 1h }, { wait: 1s }]`)
   const host = new SimulatedHost(experiment, { cast: clusterActors, seed: 1 })
-  const skip = host.advanceClock.bind(host)
-  const advanceClock = (byMs: number) =>
-    Object.assign(skip(byMs), { value: { warnings: ['a program did not follow'] } })
+  // Threads skip nearly all of the time, and take a few seconds for that.
+  const advanceClock = (skippedMs: number) => {
+    const advanced = { done: false, value: { skippedMs } }
+    const { world } = host.cluster
+    world.jumpTimeOfDay(skippedMs)
+    world.at(world.nowMs + 3_600, () => Object.assign(advanced, { done: true }))
+    return advanced
+  }
   Object.assign(host, { name: 'threads', passTime: undefined, advanceClock })
   host.start()
   const run = new ExperimentRun(experiment, host, 1)
@@ -81,8 +86,8 @@ steps: [{ wait: 1s }, { clock: 1h }, { wait: 1s }]`)
   const report = judgeExperiment(run.report, { acceptedIds: [], replay: '' })
   t.strictSame([report.checks[2].atMs, report.checks[2].clusterAtMs].map(seconds), [5, 3_605])
   t.ok(report.probes[0].calls < 35, 'the probe called only before and after the advance')
-  t.match(report.warnings, [/^clock: a program did not follow$/, /^clock: the probes did not call .* by 1h/])
-  t.equal(report.warnings.length, 2)
+  t.match(report.warnings, [/^clock: the probes did not call .* by 1h/])
+  t.equal(report.warnings.length, 1)
   const text = reportLines(report, 80).join('\n')
   t.match(text, /1h0m4\.\ds: wait 1\.0s/)
   t.match(text, 'it was 0ms, without the time by which the clock advanced')
