@@ -13,12 +13,11 @@
 // Events that exceed a limit are dropped and counted.
 
 import type { Attribution, Flow } from '../../runtime/actor/index.js'
-import { crc32c } from '../../runtime/std/index.js'
 import type { Event } from '../kinds/index.js'
 import { type ApiObject, formatTime, type ObjectReference } from '../object/index.js'
 import type { ApiClient, ClientContext } from './api-client.js'
+import { EventNamer, referenceOf, sendEvent } from './events.js'
 import { resources } from './resource.js'
-import type { ApiResult } from './result.js'
 
 export interface EventRecorderOptions {
   readonly component: string // The name of the event source, such as `deployment-controller`.
@@ -33,9 +32,6 @@ const refillMs = 300_000 // The time in which the rate limiter regains one token
 const cacheEntriesMax = 4096 // The size limit of each cache. The oldest key is evicted, as in upstream's LRU cache.
 const queuedEventsMax = 1_000
 const messageBytesMax = 1024
-// client-go makes 12 attempts, 10 s apart. Here the client's own attempts to reconnect take up that time.
-const sendAttemptsMax = 12
-const sendMsMax = 110_000
 
 interface QueuedEvent {
   readonly event: Event
@@ -58,7 +54,7 @@ export class EventRecorder {
   readonly #buckets = new Map<string, { tokens: number; lastMs: number }>()
   readonly #queue: QueuedEvent[] = []
   #isSending = false
-  #nameCounter: number
+  readonly #namer: EventNamer
   /** The number of events that were dropped because of a limit or a failed request. */
   dropped = 0
 
@@ -66,20 +62,11 @@ export class EventRecorder {
     this.#ctx = ctx
     this.#client = client
     this.#options = options
-    this.#nameCounter = crc32c(new TextEncoder().encode(`${options.component} ${options.host}`)) % 500_000
+    this.#namer = new EventNamer(`${options.component} ${options.host}`)
   }
 
-  /**
-   * Pass the start time of the action as `atMs` if other components may report its consequences before this event is
-   * recorded.
-   */
-  event(
-    object: ApiObject | ObjectReference,
-    type: 'Normal' | 'Warning',
-    reason: string,
-    message: string,
-    atMs: number = this.#ctx.clusterMs
-  ): void {
+  event(object: ApiObject | ObjectReference, type: 'Normal' | 'Warning', reason: string, message: string): void {
+    const atMs = this.#ctx.clusterMs
     const regarding = referenceOf(object)
     const objectKey = `${regarding.kind}/${regarding.namespace ?? ''}/${regarding.name}/${regarding.uid ?? ''}`
     if (!this.#takeToken(`${objectKey}/${type}`) || this.#queue.length >= queuedEventsMax) {
@@ -90,7 +77,7 @@ export class EventRecorder {
     this.#enqueue({
       apiVersion: 'v1',
       kind: 'Event',
-      metadata: { namespace: regarding.namespace ?? 'default', name: this.#nameOf(regarding, atMs) },
+      metadata: { namespace: regarding.namespace ?? 'default', name: this.#namer.nameOf(regarding, atMs) },
       involvedObject: regarding,
       type,
       reason,
@@ -132,7 +119,9 @@ export class EventRecorder {
   *#incrementCount(recorded: RecordedEvent, event: Event): Flow<boolean> {
     recorded.count++
     const patch = { count: recorded.count, lastTimestamp: event.lastTimestamp, message: event.message }
-    const result = yield* this.#send(() => this.#client.patch(resources.events, recorded, patch, { type: 'strategic' }))
+    const result = yield* sendEvent(this.#ctx, () =>
+      this.#client.patch(resources.events, recorded, patch, { type: 'strategic' })
+    )
     if (!result.ok && result.error.reason === 'NotFound') return false
     if (!result.ok) this.dropped++
     return true
@@ -140,32 +129,12 @@ export class EventRecorder {
 
   *#createEvent(key: string, event: Event): Flow<void> {
     const { name, namespace } = event.metadata as { name: string; namespace: string }
-    const result = yield* this.#send(() =>
+    const result = yield* sendEvent(this.#ctx, () =>
       this.#client.post(resources.events, { ...event, metadata: { namespace, name } })
     )
     if (result.ok)
       setWithEviction(this.#recorded, key, { name, namespace, firstTimestamp: event.firstTimestamp ?? '', count: 1 })
     else this.dropped++
-  }
-
-  /** Repeating a write is safe, because a creation has a fixed name and a patch has an absolute count. */
-  *#send<V>(write: () => Flow<ApiResult<V>>): Flow<ApiResult<V>> {
-    const deadlineMs = this.#ctx.nowMs + sendMsMax
-    for (let attempts = 1; ; attempts++) {
-      const result = yield* write()
-      const hasResponded = result.ok || result.error.code !== 0
-      if (hasResponded || attempts >= sendAttemptsMax || this.#ctx.nowMs >= deadlineMs) return result
-    }
-  }
-
-  /**
-   * As in upstream, an event's name is the object's name plus the time in hexadecimal, so that lists are in time order.
-   * The counter distinguishes events within one millisecond. It starts elsewhere in each component, or two could choose
-   * one name.
-   */
-  #nameOf(regarding: ObjectReference, atMs: number): string {
-    const nanos = BigInt(Math.floor(atMs)) * 1_000_000n + BigInt(++this.#nameCounter % 1_000_000)
-    return `${regarding.name ?? ''}.${nanos.toString(16)}`
   }
 
   #aggregateMessage(key: string, message: string): string {
@@ -196,18 +165,6 @@ export class EventRecorder {
     bucket.tokens--
     return true
   }
-}
-
-/** Returns a reference to the object, like upstream's `reference.GetReference`. */
-export function referenceOf(object: ApiObject | ObjectReference): ObjectReference {
-  if (!('metadata' in object)) return object
-  const { apiVersion, kind, metadata } = object
-  const reference: ObjectReference = { apiVersion, kind }
-  for (const field of ['namespace', 'name', 'uid', 'resourceVersion'] as const) {
-    const value = metadata[field]
-    if (value !== undefined) reference[field] = value
-  }
-  return reference
 }
 
 function setWithEviction<V>(cache: Map<string, V>, key: string, value: V): void {

@@ -59,7 +59,7 @@ export const scheduling: WorkloadScenario = {
           'events',
           `--field-selector=reason=${reason},involvedObject.name=${name}`,
           '-o',
-          'jsonpath={.items[0].source.component}'
+          'jsonpath={.items[0].reportingComponent}'
         )
       )
     const seats = JSON.stringify({

@@ -6,7 +6,7 @@ import {
   type ApiClient,
   type ApiResult,
   type ClientContext,
-  type EventRecorder,
+  type EventSeriesRecorder,
   resources
 } from '../../client/index.js'
 import { deleteProtectionFinalizer, isReservedFor } from '../../devices/index.js'
@@ -23,7 +23,7 @@ const statusPatch = { type: 'strategic', subresource: 'status' } as const
 export interface BinderContext {
   readonly ctx: Pick<ClientContext, 'nowMs' | 'clusterMs'>
   readonly client: ApiClient
-  readonly recorder: EventRecorder
+  readonly recorder: EventSeriesRecorder
   readonly cluster: Cluster
 }
 
@@ -73,12 +73,13 @@ export function* bindDevices(
   if (patched?.ok === false)
     return `update pod ${objectKey(pod.metadata)} ExtendedResourceClaimStatus: ${patched.error.message}`
   if (timeoutMs === undefined) return undefined
-  binder.recorder.event(
-    pod,
-    'Normal',
-    'BindingConditionsPending',
-    `waiting for binding conditions for device on node ${nodeName}`
-  )
+  binder.recorder.event({
+    regarding: pod,
+    type: 'Normal',
+    reason: 'BindingConditionsPending',
+    action: 'Scheduling',
+    note: `waiting for binding conditions for device on node ${nodeName}`
+  })
   const keys = claims.map(({ claim }) => objectKey(claim.metadata))
   const error = yield* awaitDevicesReady(binder, keys, uid, timeoutMs)
   // After a failure, remove this pod's reservation from shared claims, because a claim can only be reallocated if at

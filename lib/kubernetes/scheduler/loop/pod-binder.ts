@@ -65,9 +65,14 @@ export class PodBinder {
       core.bound(pod.uid)
       this.#dependencies.onBound(pod)
       // The Event is dated at the start of the binding, because the kubelet may already have started the pod.
-      reporter
-        .recorderFor(pod)
-        .event(pod.pod, 'Normal', 'Scheduled', `Successfully assigned ${pod.key} to ${nodeName}`, startedMs)
+      reporter.recorderFor(pod).event({
+        regarding: pod.pod,
+        type: 'Normal',
+        reason: 'Scheduled',
+        action: 'Binding',
+        note: `Successfully assigned ${pod.key} to ${nodeName}`,
+        atMs: startedMs
+      })
       return
     }
     core.bindFailed(pod.uid, ctx.clusterMs)

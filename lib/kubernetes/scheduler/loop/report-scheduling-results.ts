@@ -1,7 +1,7 @@
 // Reports the results of scheduling to users, through Events and the status of pods.
 
-import type { Cause, Flow } from '../../../runtime/actor/index.js'
-import { type ApiClient, type ClientContext, EventRecorder, isNotFound, resources } from '../../client/index.js'
+import { type Cause, type Flow, machineOf } from '../../../runtime/actor/index.js'
+import { type ApiClient, type ClientContext, EventSeriesRecorder, isNotFound, resources } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { type Condition, setCondition } from '../../object/index.js'
 import { defaultSchedulerName } from '../config/profile.js'
@@ -17,7 +17,7 @@ export class PodReporter {
   readonly #client: ApiClient
   readonly #core: Scheduler
   readonly #onError: ErrorListener
-  readonly #recorders: ReadonlyMap<string, EventRecorder>
+  readonly #recorders: ReadonlyMap<string, EventSeriesRecorder>
 
   constructor(
     ctx: ClientContext,
@@ -32,20 +32,28 @@ export class PodReporter {
     this.#core = core
     const eventClient = client.withOwnRateLimit()
     this.#recorders = new Map(
-      schedulerNames.map(component => [component, new EventRecorder(ctx, eventClient, { component })])
+      schedulerNames.map(component => [
+        component,
+        new EventSeriesRecorder(ctx, eventClient, component, machineOf(ctx.self))
+      ])
     )
   }
 
   /** Returns the recorder whose Events name the pod's `schedulerName` as their source. */
-  recorderFor({ pod }: PodInfo): EventRecorder {
-    return this.#recorders.get(pod.spec.schedulerName ?? defaultSchedulerName) as EventRecorder
+  recorderFor({ pod }: PodInfo): EventSeriesRecorder {
+    return this.#recorders.get(pod.spec.schedulerName ?? defaultSchedulerName) as EventSeriesRecorder
+  }
+
+  recordFailure(pod: PodInfo, note: string): void {
+    const failure = { type: 'Warning', reason: 'FailedScheduling', action: 'Scheduling' } as const
+    this.recorderFor(pod).event({ ...failure, regarding: pod.pod, note })
   }
 
   /** Reports that an attempt failed because of an error, and not because no node fits. */
   *reportError(pod: PodInfo, message: string, causes?: readonly Cause[]): Flow<void> {
     this.#onError(pod, message, causes)
     this.#ctx.log('binding failed', { pod: pod.key, message })
-    this.recorderFor(pod).event(pod.pod, 'Warning', 'FailedScheduling', message)
+    this.recordFailure(pod, message)
     const condition = this.#buildUnscheduledCondition(pod.pod, 'SchedulerError', message)
     const clearedNomination = this.#core.cluster.gates.has('NominatedNodeNameForExpectation') && {
       nominatedNodeName: ''

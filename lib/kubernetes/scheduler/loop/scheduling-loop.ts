@@ -155,7 +155,7 @@ export class SchedulingLoop {
     const { pod, message, victims, nominatedNodeName, demoted, idleClaim } = decision
     const reporter = this.#reporter
     const writes = this.#writes
-    reporter.recorderFor(pod).event(pod.pod, 'Warning', 'FailedScheduling', message)
+    reporter.recordFailure(pod, message)
     this.#holds?.reportUnschedulable(decision)
     const status = reporter.buildUnschedulablePatch(decision)
     if (status !== undefined) writes.startBlocking(reporter.patchStatus(pod, status))

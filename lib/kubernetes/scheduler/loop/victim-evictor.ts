@@ -78,9 +78,14 @@ export class VictimEvictor {
     const deletion = this.#client.delete(resources.pods, victim.pod.metadata, { preconditions: { uid: victim.uid } })
     const result = yield* because(this.#ctx, why, deletion)
     if (result.ok) {
-      this.#reporter
-        .recorderFor(preemptor)
-        .event(victim.pod, 'Normal', 'Preempted', `Preempted by pod ${preemptor.uid} on node ${nodeName}`)
+      this.#reporter.recorderFor(preemptor).event({
+        regarding: victim.pod,
+        related: preemptor.pod,
+        type: 'Normal',
+        reason: 'Preempted',
+        action: 'Preempting',
+        note: `Preempted by pod ${preemptor.uid} on node ${nodeName}`
+      })
     } else if (!isNotFound(result)) {
       this.#core.preemptionFailed(victim.uid, preemptor.uid, this.#ctx.clusterMs)
       this.#onFailure(preemptor, victim, result.error)

@@ -28,14 +28,13 @@ export const blockageOf = (message: string): Blockage => ({
     .replace(/[\s:]+$/, '')
 })
 
+const lastSeenOf = ({ series, lastTimestamp, eventTime, metadata }: Event): string =>
+  series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? metadata.creationTimestamp ?? ''
+
 export const lastWarning = (events: readonly Event[], matches: (event: Event) => boolean): string | undefined =>
   events
     .filter(event => event.type === 'Warning' && matches(event))
-    .sort((a, b) =>
-      String(a.lastTimestamp ?? a.metadata.creationTimestamp) < String(b.lastTimestamp ?? b.metadata.creationTimestamp)
-        ? -1
-        : 1
-    )
+    .sort((a, b) => (lastSeenOf(a) < lastSeenOf(b) ? -1 : 1))
     .at(-1)?.message
 
 /** Returns undefined if the workload is healthy, and has no pod that waits. */

@@ -81,9 +81,18 @@ export class DebugFiles {
       event => redactObject({ ...event, kind: 'Event' } as unknown as TracedObject) as unknown as Event
     )
     const lines = redacted.map(
-      ({ metadata, lastTimestamp, type, reason, involvedObject: { kind, name }, message = '', count = 1 }) => {
+      ({
+        metadata,
+        lastTimestamp,
+        type,
+        reason,
+        involvedObject: { kind, name },
+        message = '',
+        series,
+        count = series?.count ?? 1
+      }) => {
         const head = [
-          lastTimestamp ?? metadata.creationTimestamp,
+          series?.lastObservedTime ?? lastTimestamp ?? metadata.creationTimestamp,
           type,
           reason,
           metadata.namespace,

@@ -43,7 +43,7 @@ const holder = (store: FakeStore): string =>
 const messages = (store: FakeStore, reason: string): string[] =>
   eventsOf(store)
     .filter(event => event.reason === reason)
-    .map(event => event.message)
+    .map(event => event.note)
 const seeds = [1, 2, 3]
 
 t.test('the scheduler binds each pod once and records an event', async t => {
@@ -108,10 +108,14 @@ t.test('the PodScheduled condition is not written again while its message stays 
     world.run(world.nowMs + 5000)
   }
   t.equal(writes(), before)
-  t.equal(
-    eventsOf(store).find(event => event.reason === 'FailedScheduling' && event.involvedObject.name === 'r')?.count,
-    4
-  )
+  const counts = () =>
+    eventsOf(store)
+      .filter(({ regarding }) => regarding.name === 'r')
+      .map(({ series }) => series?.count ?? 1)
+  t.strictSame(counts(), [1, 2], 'the Events about one version of the pod form a series, whose count is written once')
+  remove('r')
+  world.run(world.nowMs + 720_000)
+  t.strictSame(counts(), [1, 3], 'the final count is written when the series has ended')
 })
 
 t.test('after the leader dies, another scheduler binds every remaining pod exactly once', async t => {

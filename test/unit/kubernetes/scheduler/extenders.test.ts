@@ -68,7 +68,7 @@ function runScenario(
   world.run(2500)
   put(pod('p', options), 'namespaces/default/pods')
   world.run(world.nowMs + 900)
-  const failureMessage = eventsOf(store).find(({ reason }) => reason === 'FailedScheduling')?.message
+  const failureMessage = eventsOf(store).find(({ reason }) => reason === 'FailedScheduling')?.note
   return { bound: store.bindings, failureMessage, calledPaths }
 }
 

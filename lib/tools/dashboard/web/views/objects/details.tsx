@@ -334,19 +334,32 @@ function Events({ dashboard, objects, object, us }: Omit<DetailsProps, 'name'> &
       <ul class="plain lines">
         {events
           .slice(0, eventsMax)
-          .map(({ metadata, type, reason, message, note, count = 1, lastTimestamp, eventTime }) => {
-            const sinceUs = agoUs(lastTimestamp ?? eventTime ?? metadata.creationTimestamp, dashboard.history.time, us)
-            return (
-              <li key={metadata.name}>
-                <span class={type === 'Warning' ? 'bad' : ''}>{reason}</span>
-                <span class="soft">
-                  {message ?? note}
-                  {count > 1 && ` (${count} times)`}
-                  {sinceUs !== undefined && `, ${formatDurationUs(sinceUs)} ago`}
-                </span>
-              </li>
-            )
-          })}
+          .map(
+            ({
+              metadata,
+              type,
+              reason,
+              message,
+              note,
+              series,
+              count = series?.count ?? 1,
+              lastTimestamp,
+              eventTime
+            }) => {
+              const lastSeen = series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? metadata.creationTimestamp
+              const sinceUs = agoUs(lastSeen, dashboard.history.time, us)
+              return (
+                <li key={metadata.name}>
+                  <span class={type === 'Warning' ? 'bad' : ''}>{reason}</span>
+                  <span class="soft">
+                    {message ?? note}
+                    {count > 1 && ` (${count} times)`}
+                    {sinceUs !== undefined && `, ${formatDurationUs(sinceUs)} ago`}
+                  </span>
+                </li>
+              )
+            }
+          )}
       </ul>
     </>
   )
