@@ -110,7 +110,7 @@ t.test('the PodScheduled condition is not written again while its message stays 
   t.equal(writes(), before)
   const counts = () =>
     eventsOf(store)
-      .filter(({ regarding }) => regarding.name === 'r')
+      .filter(({ regarding }) => regarding?.name === 'r')
       .map(({ series }) => series?.count ?? 1)
   t.strictSame(counts(), [1, 2], 'the Events about one version of the pod form a series, whose count is written once')
   remove('r')

@@ -116,7 +116,10 @@ t.test('a Job names why each of its pods failed, and not their later deletion', 
   // The controller can name only the pods that still exist.
   const finalizers = ['example.com/hold']
   const metadata = { labels: { app: 'job' }, annotations: { 'kabuki.dev/run-seconds': 'never' }, finalizers }
-  const podSpec = { restartPolicy: 'Never', containers: [{ name: 'main', image: 'nginx' }] }
+  const podSpec = {
+    restartPolicy: 'Never',
+    containers: [{ name: 'main', image: 'busybox', command: ['sleep', 'inf'] }]
+  }
   const spec = { backoffLimit: 1, template: { metadata, spec: podSpec } }
   cluster.request('POST', '/apis/batch/v1/namespaces/default/jobs', { metadata: { name: 'job' }, spec })
   cluster.wait(3)
