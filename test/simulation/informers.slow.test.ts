@@ -42,8 +42,18 @@ t.test('components need seconds to recover from a restart of the API server', as
   t.ok(seconds >= 2 && seconds <= 8, `${seconds} s`)
 })
 
-t.test('a pod starts within 30 s after any number of outages, however long they are', async t => {
-  const cluster = new Cluster({ nodes: 2, stores: 1 })
+t.test('after a long outage, the kubelets need over half a minute to watch again', async t => {
+  const cluster = new Cluster({ nodes: 5, stores: 1 })
+  cluster.inject('kill', 'control-0/apiserver', { forMs: 300_000 })
+  cluster.wait(301)
+  for (let index = 1; index <= 5; index++) cluster.createPod(`p${index}`, { nodeName: `worker-${index}` })
+  const haveStarted = () => cluster.get(`${inDefault}/pods`).items.every(({ status }) => status.phase === 'Running')
+  const seconds = cluster.until('the pods run', haveStarted, 125)
+  t.ok(seconds > 30, `it takes ${seconds} s`)
+})
+
+t.test('with quick timing, a pod starts within 30 s after any number of outages, however long they are', async t => {
+  const cluster = new Cluster({ nodes: 2, stores: 1, timing: 'quick' })
   for (const [index, downSeconds] of [1, 1, 1, 8, 40, 1, 100].entries()) {
     cluster.inject('kill', 'control-0/apiserver', { forMs: downSeconds * 1000 })
     cluster.wait(downSeconds)

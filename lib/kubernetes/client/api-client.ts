@@ -100,7 +100,10 @@ interface GetOptions extends CallOptions {
   readonly failsFast?: boolean
 }
 
-interface RequestOptions extends GetOptions, Pick<WriteOptions, 'responseFields' | 'retransmits'> {
+interface RequestOptions
+  extends GetOptions,
+    Pick<WriteOptions, 'responseFields' | 'retransmits'>,
+    Pick<ListOptions, 'reconnectMs'> {
   readonly contentType?: string
   readonly heads?: MetadataOnlyMode | undefined
   readonly light?: boolean
@@ -108,7 +111,9 @@ interface RequestOptions extends GetOptions, Pick<WriteOptions, 'responseFields'
   readonly discardsBody?: true
 }
 
-export interface ListOptions extends CallOptions, Pick<GetOptions, 'failsFast'> {
+export interface ListOptions extends CallOptions {
+  /** For how long the call looks for an API server that responds. The default is its timeout. */
+  readonly reconnectMs?: number
   readonly namespace?: string | undefined
   readonly labelSelector?: string | undefined
   readonly fieldSelector?: string | undefined
@@ -272,7 +277,7 @@ export class ApiClient {
   }
 
   list<T extends ApiObject>(resource: Resource<T>, options: ListOptions = {}): Flow<ApiResult<ApiList<T>>> {
-    const { namespace, timeoutMs: _, heads: _heads, light: _light, failsFast: _failsFast, ...query } = options
+    const { namespace, timeoutMs: _, heads: _heads, light: _light, reconnectMs: _reconnectMs, ...query } = options
     return this.call('GET', resourcePath(resource, { namespace }) + formatQuery(query), undefined, options)
   }
 
@@ -489,7 +494,7 @@ export class ApiClient {
   ): Flow<ApiResult<unknown>> {
     const startedMs = this.#ctx.nowMs
     const deadlineMs = startedMs + (timeoutMs ?? Number.POSITIVE_INFINITY)
-    const reconnectDeadlineMs = startedMs + (timeoutMs ?? reconnectMsMax)
+    const reconnectDeadlineMs = startedMs + (options.reconnectMs ?? timeoutMs ?? reconnectMsMax)
     const failedServers: ApiRef[] = []
     const backOff = new BackOff(retryLimits, this.#ctx.random)
     const { retransmits = false } = options

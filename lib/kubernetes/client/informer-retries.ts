@@ -2,6 +2,10 @@
 //
 // The wait doubles from 0.8 s to 30 s, and is extended by up to 100%. It starts over only after two minutes without a
 // failure, so a success in between does not shorten it. `settled()` and `clock advance` pass it.
+//
+// A single API server that is down refuses connections, which client-go treats as a failure. Several stand behind a load
+// balancer, which accepts a connection and then closes it. client-go repeats such a read ten times, a second apart, and
+// does not count such a watch as failed.
 
 import { type Flow, sleep, sleepBeforeRetry } from '../../runtime/actor/index.js'
 import type { ApiClient, ClientContext } from './api-client.js'
@@ -14,6 +18,11 @@ const resetAfterMs = 120_000
 const lastingCodes: readonly number[] = [400, 401, 403, 500]
 const retryAfterAttemptsMax = 10 // How many times in a row a Retry-After is obeyed, as in client-go.
 const quickLimits = { baseMs: 5, maxMs: 100 }
+
+const closedConnectionRetryMs = 1_000
+
+export const listReconnectMsOf = ({ apiserverCount }: ApiClient): number =>
+  apiserverCount === 1 ? 0 : retryAfterAttemptsMax * closedConnectionRetryMs
 
 export const isCausedByOutage = (error: ApiError): boolean => !lastingCodes.includes(error.code)
 
@@ -61,6 +70,7 @@ export class InformerRetries {
     // A load balancer would have chosen a working server, so the wait begins only when all have failed.
     if (hasChangedServer && ++this.#failedServers < this.#client.apiserverCount) return
     this.#failedServers = 0
+    if (this.#client.apiserverCount > 1 && error?.code === 0) return yield* sleepBeforeRetry(closedConnectionRetryMs)
     const retryAfterMs = (error?.status.details?.retryAfterSeconds ?? 0) * 1000
     if (retryAfterMs > 0 && this.#retryAfterAttempts++ < retryAfterAttemptsMax)
       return yield* sleepBeforeRetry(Math.min(retryAfterMs, 2 * this.#client.timing.informerBackOffMsMax))

@@ -38,7 +38,7 @@ import {
 import type { ApiClient, ClientContext, ListOptions } from './api-client.js'
 import type { ApiRef, MetadataOnlyMode } from './api-protocol.js'
 import { type Indexer, type Lister, ObjectStore } from './informer-cache.js'
-import { InformerRetries, isCausedByOutage } from './informer-retries.js'
+import { InformerRetries, isCausedByOutage, listReconnectMsOf } from './informer-retries.js'
 import { pageSize } from './pager.js'
 import type { Resource } from './resource.js'
 import { type ApiError, type ApiResult, isExpired, isTooLargeRevision, statusError } from './result.js'
@@ -301,7 +301,7 @@ export class Informer<T extends ApiObject> {
         limit,
         continue: continueToken,
         timeoutMs: listTimeoutMs,
-        failsFast: true,
+        reconnectMs: listReconnectMsOf(this.#client),
         heads,
         light: true
       }

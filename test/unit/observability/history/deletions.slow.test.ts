@@ -68,7 +68,7 @@ t.test('a namespace explains the deletion of its content, and waits for what rem
   cluster.request('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } })
   cluster.request('POST', `${shop}/configmaps`, { metadata: { name: 'kept', ...withFinalizer.metadata } })
   cluster.delete(shop)
-  t.match(cluster.waits('ns/shop').join(' '), /namespace-controller waits 5 s before it empties the Namespace/)
+  t.match(cluster.waits('ns/shop').join(' '), /namespace-controller waits 5.0s before it empties the Namespace/)
   cluster.wait(3)
   t.strictSame(cluster.steps('cm/kept', 'shop'), [
     'You deleted Namespace shop.',
