@@ -32,11 +32,17 @@ export interface HttpProtocol extends HttpStreamsProtocol, ListeningProtocol<Htt
   /** Sends the response headers. The body follows with `write` and `end`. */
   begin(response: Omit<HttpResponse, 'body'>): void
   /**
-   * Writes the same bytes to any number of streams. With `tell`, a stream that exceeds `bufferedBytesMax` is reported
-   * as stalled. With `ask`, the reply comes once every stream has accepted the bytes, so the owner can write a lot
-   * without stalling a stream. The port ignores `revision`, which tells a trace how far the bytes advance a watch.
+   * Writes the same bytes to any number of streams. With `tell`, a stream is reported as stalled if it exceeds
+   * `bufferedBytesMax`, or if it exceeds `backlogBytesMax` and then accepts nothing for a moment. With `ask`, the reply
+   * comes once every stream has accepted the bytes, so the owner can write a lot without stalling a stream. The port
+   * ignores `revision`, which tells a trace how far the bytes advance a watch.
    */
-  write(fanout: { readonly ids: readonly number[]; readonly bytes: Uint8Array; readonly revision?: number }): void
+  write(fanout: {
+    readonly ids: readonly number[]
+    readonly bytes: Uint8Array
+    readonly backlogBytesMax?: number | undefined
+    readonly revision?: number
+  }): void
   end(streams: { readonly ids: readonly number[] }): void
   abort(streams: { readonly ids: readonly number[] }): void
   /**

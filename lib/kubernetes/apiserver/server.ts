@@ -107,7 +107,8 @@ export class ApiServer {
     const server = this
     this.#convertedWatches = new ConvertedWatches(this.components.registry, this.broadcast, () => this.#watchOutput)
     this.#watchOutput = {
-      write: (ids, bytes) => ctx.tell(ctx.port(httpPort), 'write', { ids, bytes, revision: cache.revision }),
+      write: (ids, bytes, backlogBytesMax) =>
+        ctx.tell(ctx.port(httpPort), 'write', { ids, bytes, backlogBytesMax, revision: cache.revision }),
       end(ids) {
         ctx.tell(ctx.port(httpPort), 'end', { ids })
         for (const id of ids) server.cancelHttpRequest(id)

@@ -62,6 +62,7 @@ export const ungatedChanges = {
   CRDSetWarnings: '1.37',
   CRDLowerCasePreconditions: '1.37',
   ImpersonationBadRequest: '1.35',
+  LegacyWatchSeats: '1.37', // A watch without a version, or with 0, takes as many seats as a list.
   EarlyPatchDecoding: '1.37',
   AccessReviewUnionErrors: '1.37',
   AuditsAllPolicyFailures: '1.37',

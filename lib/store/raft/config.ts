@@ -55,7 +55,7 @@ export const defaultLimits: RaftLimits = {
   electionJitterTicks: 20,
   snapshotTicksMax: 1000,
   appendBytesMax: 1 << 20,
-  inflightMessagesMax: 256,
+  inflightMessagesMax: 512,
   inflightBytesMax: 8 << 20,
   uncommittedBytesMax: 64 << 20,
   committedBytesMax: 8 << 20,

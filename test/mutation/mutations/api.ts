@@ -78,7 +78,8 @@ export const apiMutations: readonly Mutation[] = [
       'Kubernetes [#123072](https://github.com/kubernetes/kubernetes/issues/123072), events lost between a watch and the next',
     file: 'lib/kubernetes/apiserver/storage/watch-cache/watch-cache.ts',
     replace: [
-      ['export const historyEventsMax = 1024', 'export const historyEventsMax = 8'],
+      ['count <= this.historyCapacity', 'count <= 8'],
+      ['    this.#resizeHistoryIfFull(event.atMs)\n', ''],
       ['    if (revision < this.historyStartRevision) return undefined\n', '    if (revision < 0) return undefined\n']
     ],
     workload: 'apiservers',

@@ -8,6 +8,7 @@ import type { Socket } from 'node:net'
 import { encodeHeaders, readHeaderFields } from '../../network/index.js'
 import type { OutgoingHeaders as Head } from '../../sockets/index.js'
 import type { HttpRequest } from '../index.js'
+import type { BacklogMonitor } from './backlog-monitor.js'
 import type { IdleGc } from './idle-gc.js'
 import type { BodyQueue, QueuedBody } from './large-body-limiter.js'
 import { byteLengthOf, type ResponseBody, sendBody } from './response-body.js'
@@ -60,6 +61,7 @@ export abstract class Exchange implements QueuedBody {
   responded = false
   closed = false
   stalled = false
+  backlog: BacklogMonitor | undefined
   /** This is the exchange itself, unless the response is compressed. */
   writer: BodyWriter = this
   readonly #events: ExchangeEvents

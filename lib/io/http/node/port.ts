@@ -20,6 +20,7 @@ import {
   type HttpResponse,
   type HttpStreamsProtocol
 } from '../index.js'
+import { BacklogMonitor } from './backlog-monitor.js'
 import type { Exchange } from './exchange.js'
 import { GzippedBody } from './gzipped-body.js'
 import { HttpListener, type HttpListenerEvents } from './listener.js'
@@ -137,9 +138,10 @@ function createResponseHandlers(post: (type: string, body: unknown) => void): Re
       return isAwaited ? replyWhenClosed(exchange, ctx.defer(), post) : undefined
     },
     begin: (_ctx, state, head) => startResponse(state.exchanges.get(head.id), head),
-    write(ctx, state, { ids, bytes }) {
+    write(ctx, state, { ids, bytes, backlogBytesMax = bufferedBytesMax }) {
       if (ctx.leftMs !== Number.POSITIVE_INFINITY) return writeAndAwaitDrain(state, ids, bytes, ctx.defer(), post)
-      for (const stalled of writeAndFindStalled(state, ids, bytes)) ctx.tell(state.owner, 'httpStalled', stalled)
+      for (const stalled of writeAndFindStalled(state, ids, bytes, backlogBytesMax))
+        ctx.tell(state.owner, 'httpStalled', stalled)
     },
     end(_ctx, state, { ids }) {
       for (const id of ids) {
@@ -189,24 +191,25 @@ function replyWhenClosed(
   return deferredReply
 }
 
-/** Writes to each stream, and returns those that have just exceeded the buffer limit. */
+/** Writes to each stream, and returns those that have just stalled. */
 function writeAndFindStalled(
   state: State,
   ids: readonly number[],
-  bytes: Uint8Array
+  bytes: Uint8Array,
+  backlogBytesMax: number
 ): readonly { readonly id: number; readonly bufferedBytes: number }[] {
   const stalled: { readonly id: number; readonly bufferedBytes: number }[] = []
   for (const id of ids) {
     const exchange = state.exchanges.get(id)
-    if (
-      exchange === undefined ||
-      exchange.writer.write(bytes) ||
-      exchange.writer.bufferedBytes <= bufferedBytesMax ||
-      exchange.stalled
-    )
-      continue
+    if (exchange === undefined) continue
+    const { writer } = exchange
+    writer.write(bytes)
+    exchange.backlog ??= new BacklogMonitor(writer)
+    exchange.backlog.handleWrite(bytes.length, backlogBytesMax)
+    const isStalled = exchange.backlog.hasStoppedReading || writer.bufferedBytes > bufferedBytesMax
+    if (!isStalled || exchange.stalled) continue
     exchange.stalled = true
-    stalled.push({ id, bufferedBytes: exchange.writer.bufferedBytes })
+    stalled.push({ id, bufferedBytes: writer.bufferedBytes })
   }
   return stalled
 }

@@ -5,21 +5,42 @@ import type { RequestTarget } from '../request/request-info.js'
 import type { CacheReader } from '../storage/storage-dependencies.js'
 
 const bytesPerSeat = 100_000
-/** A list is written in chunks, so at most this much of it is in memory at once. */
-const listBytesMax = 1_000_000
+/** A list from the cache is written in chunks, so at most this much of it is in memory at once. */
+const cachedListBytesMax = 1_000_000
+
+type Query = RequestTarget['query']
 
 export function estimateSeats(
-  { catalogue, cache }: CacheReader,
+  { catalogue, cache, gates }: CacheReader,
   { resource, query }: RequestTarget,
   seatsMax: number
 ): number {
   if (resource === undefined || resource.name !== '') return 1
-  const isList = resource.verb === 'list' || (resource.verb === 'watch' && query.get('sendInitialEvents') === 'true')
-  const served = isList ? catalogue.get(resource.group, resource.version, resource.resource) : undefined
+  const isList = resource.verb === 'list'
+  const readsAll = isList || (resource.verb === 'watch' && countsAsList(query, gates))
+  const served = readsAll ? catalogue.get(resource.group, resource.version, resource.resource) : undefined
   if (served === undefined) return 1
   const { size, bytes } = cache.cacherOf(served.stored)
   if (bytes <= bytesPerSeat) return 1
   const limit = Number(query.get('limit') ?? 0)
-  const bytesRead = limit > 0 && limit < size ? (bytes * limit) / size : bytes
-  return Math.max(1, Math.min(seatsMax, Math.ceil(Math.min(bytesRead, listBytesMax) / bytesPerSeat)))
+  const pageBytes = limit > 0 && limit < size ? (bytes * limit) / size : bytes
+  const isFromStore = isList && isEstimatedFromStore(query, limit)
+  const hasSelector = Boolean(query.get('labelSelector') || query.get('fieldSelector'))
+  const storeBytes = hasSelector ? Math.max(pageBytes, bytes / 2) : pageBytes
+  const bytesRead = isFromStore ? storeBytes : Math.min(pageBytes, cachedListBytesMax)
+  return Math.max(1, Math.min(seatsMax, Math.ceil(bytesRead / bytesPerSeat)))
 }
+
+function countsAsList(query: Query, gates: CacheReader['gates']): boolean {
+  if (query.get('sendInitialEvents') === 'true') return true
+  return gates.has('LegacyWatchSeats') && !hasVersion(query)
+}
+
+/** Upstream assumes that etcd serves later pages and exact lists, even if its cache has them. */
+function isEstimatedFromStore(query: Query, limit: number): boolean {
+  const match = query.get('resourceVersionMatch') ?? ''
+  if (match !== '') return match === 'Exact'
+  return Boolean(query.get('continue')) || (limit > 0 && hasVersion(query))
+}
+
+const hasVersion = (query: Query): boolean => !['', '0'].includes(query.get('resourceVersion') ?? '')

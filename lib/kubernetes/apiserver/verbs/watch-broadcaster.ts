@@ -9,12 +9,13 @@ import type { ResponseSerializer } from '../request/serializer.js'
 import type { WatchEventType } from '../request/watch-event-json.js'
 import type { Resource } from '../resources/catalogue.js'
 import type { CacheEntry } from '../storage/watch-cache/entry.js'
+import { watcherBufferOf } from '../storage/watch-cache/history-capacity.js'
 import type { CacheEvent, Cacher } from '../storage/watch-cache/watch-cache.js'
 import { indexedFields, isSelected, type Selection } from './selector-matching.js'
 
 export interface WatchOutput {
-  /** Writes the same bytes to each of the HTTP streams. */
-  write(ids: readonly number[], bytes: Uint8Array): void
+  /** Writes the same bytes to each of the HTTP streams. A stream that stops reading ends after `backlogBytesMax`. */
+  write(ids: readonly number[], bytes: Uint8Array, backlogBytesMax?: number): void
   end(ids: readonly number[]): void
   /** Queues events that a conversion webhook must convert before they are sent. */
   convert(group: WatcherGroup, events: readonly CacheEvent[]): void
@@ -30,6 +31,8 @@ interface EncodedBatch {
 
 /** The receiver of a watch, which is either an HTTP stream or an actor stream. */
 export type WatchListener = { readonly id: number } | { readonly sink: Sink<Uint8Array> }
+
+const nodeField = 'spec.nodeName'
 
 export class WatcherGroup {
   readonly key: string
@@ -56,6 +59,15 @@ export class WatcherGroup {
 
   get size(): number {
     return this.ids.length + this.sinks.size
+  }
+
+  /** How many events may wait for a client that does not read. */
+  get bufferEventsMax(): number {
+    const { historyCapacity, format } = this.cacher
+    const { fields } = this.selection
+    const isKindIndexed = format.kind.selectableFields.includes(nodeField)
+    const selectsNode = isKindIndexed && fields !== undefined && exactField(fields, nodeField) !== undefined
+    return watcherBufferOf(historyCapacity, isKindIndexed, selectsNode)
   }
 
   add(listener: WatchListener, bookmarksAfter: number | undefined): void {
@@ -204,7 +216,8 @@ export class WatchBroadcaster {
       const encoded = group.encodeEvents(groupEvents, output.nowMs, eventCache)
       if (encoded === undefined) continue
       output.count(group.serializer.resource, encoded.count * group.size)
-      sendToWatchers(group, encoded.bytes, output)
+      const eventBytes = encoded.bytes.length / encoded.count
+      sendToWatchers(group, encoded.bytes, output, group.bufferEventsMax * eventBytes)
     }
   }
 
@@ -260,9 +273,10 @@ function indexKeyOf({ selection, serializer }: WatcherGroup): string {
 export function sendToWatchers(
   group: Pick<WatcherGroup, 'ids' | 'sinks'>,
   bytes: Uint8Array,
-  output: WatchOutput
+  output: WatchOutput,
+  backlogBytesMax?: number
 ): void {
-  if (group.ids.length > 0) output.write(group.ids, bytes)
+  if (group.ids.length > 0) output.write(group.ids, bytes, backlogBytesMax)
   for (const sink of group.sinks) {
     // End the watch of a slow reader. Like a slow HTTP client, it resumes from the last revision that it received.
     if (!sink.push(bytes)) sink.end(reject('slow', 'the watcher does not read'))

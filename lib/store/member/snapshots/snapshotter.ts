@@ -21,7 +21,7 @@ interface Dependencies {
   readonly log: Pick<DurableLog, 'save' | 'releaseUpTo'>
 }
 
-export const snapshotLimitsDefault: SnapshotLimits = { entriesMax: 20_000, bytesMax: 32 << 20 }
+export const snapshotLimitsDefault: SnapshotLimits = { entriesMax: 10_000, bytesMax: 32 << 20 }
 /**
  * Above this size, the limits grow with the state. A snapshot is worth writing once it is half the size of the log that
  * it replaces.

@@ -321,15 +321,15 @@ t.test('a member deletes the log segments that a snapshot covers, and restarts f
 t.test('the interval between snapshots grows with the size of the state, up to a limit', async t => {
   const MiB = 1 << 20
   const table: [stateMiB: number, entries: number, logMiB: number, isDue: boolean][] = [
-    [1, 19_999, 31, false],
-    [1, 20_000, 1, true],
+    [1, 9_999, 31, false],
+    [1, 10_000, 1, true],
     [1, 10, 32, true],
-    [16, 20_000, 1, true],
-    [32, 39_999, 63, false],
-    [32, 40_000, 1, true],
+    [16, 10_000, 1, true],
+    [32, 19_999, 63, false],
+    [32, 20_000, 1, true],
     [32, 10, 64, true],
-    [2000, 159_999, 255, false],
-    [2000, 160_000, 1, true],
+    [2000, 79_999, 255, false],
+    [2000, 80_000, 1, true],
     [2000, 10, 256, true]
   ]
   for (const [stateMiB, entries, logMiB, isDue] of table) {

@@ -294,7 +294,7 @@ export class CacheReflector {
   #apply(batches: readonly Parameters<WatchCache['apply']>[0][]): void {
     const changes = new Map<Cacher, CacheEvent[]>()
     for (const batch of batches) {
-      this.#cache.apply(batch, (cacher, event) => {
+      this.#cache.apply(batch, this.#callbacks.nowMs, (cacher, event) => {
         addToMultimap(changes, cacher, event)
       })
     }

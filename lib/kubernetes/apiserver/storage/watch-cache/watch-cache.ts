@@ -1,8 +1,8 @@
 // The watch cache holds every object in the store at one revision, and the recent events of each kind.
 //
 // Its objects and histories match the store exactly at `revision`, and each event appears once and in order.
-// `reflector.ts` keeps it up to date. Each cacher's history is limited to `historyEventsMax` events and
-// `historyBytesMax` bytes, and all histories together to `allHistoryBytesMax`.
+// `reflector.ts` keeps it up to date. Each cacher's history covers at least 75 s (history-capacity.ts), unless it
+// exceeds `historyBytesMax`, or all histories together exceed `allHistoryBytesMax`.
 //
 // Kinds can be added and removed at runtime. Objects that belong to no served kind are kept in their stored form, so
 // that a cacher added later is filled immediately. They never take more space than they do in the store.
@@ -15,14 +15,16 @@ import { type Catalogue, prefixOf, type Resource, registryRoot } from '../../res
 import { RevisionAges } from '../revision-ages.js'
 import { CacheEntry, EntryFormat } from './entry.js'
 import { EntryIndex, type IndexSpec } from './entry-index.js'
+import { historyEventsMin, resizedCapacity } from './history-capacity.js'
 
 const BTree = sortedBtree.default
 type Tree = InstanceType<typeof BTree<string, CacheEntry>>
 
-export const historyEventsMax = 1024
 /** A byte limit is needed because a CRD can be a megabyte in size and be patched repeatedly. */
 export const historyBytesMax = 64 * 1024 * 1024
 const allHistoryBytesMax = 2 * historyBytesMax
+/** An estimate of the memory that an event takes besides its object's bytes. */
+const eventOverheadBytes = 400
 /** The total size of all histories is checked each time this many bytes have been added. */
 const historyCheckBytes = 1 << 20
 /** The maximum number of indexes per cacher. The least recently used index is evicted. */
@@ -35,7 +37,11 @@ export interface CacheEvent {
   readonly entry: CacheEntry
   readonly prev: CacheEntry | undefined
   readonly revision: number
+  /** When the cache received the event, on the monotonic clock. */
+  readonly atMs: number
 }
+
+const bytesOf = ({ entry }: CacheEvent): number => entry.sizeBytes + eventOverheadBytes
 
 /** Caches the objects under one key prefix of the store. */
 export class Cacher {
@@ -54,6 +60,8 @@ export class Cacher {
   bytes = 0
   /** The revision of the snapshot, if this cacher is a copy made by `asOf`. */
   frozenAt: number | undefined
+  /** How many events the history may hold. */
+  historyCapacity = historyEventsMin
   #entries: Tree = emptyTree()
   /** The slots before `#first` are empty, because their events were trimmed. */
   #history: (CacheEvent | undefined)[] = []
@@ -179,7 +187,7 @@ export class Cacher {
     this.lastRevision = revision
   }
 
-  apply({ type, kv }: StoreEvent): CacheEvent | undefined {
+  apply({ type, kv }: StoreEvent, atMs: number): CacheEvent | undefined {
     const { key, modRevision: revision } = kv
     const prev = this.#entries.get(key)
     // An object also counts as deleted if it is overwritten with a value that is not of this kind.
@@ -188,10 +196,16 @@ export class Cacher {
       if (prev === undefined) return undefined
       this.#entries.delete(key)
       this.bytes -= prev.sizeBytes
-      return this.#recordEvent({ type: 'DELETED', entry: prev.atRevision(revision).packIfLarge(), prev, revision })
+      return this.#recordEvent({
+        type: 'DELETED',
+        entry: prev.atRevision(revision).packIfLarge(),
+        prev,
+        revision,
+        atMs
+      })
     }
     this.#put(key, entry, prev)
-    return this.#recordEvent({ type: prev === undefined ? 'ADDED' : 'MODIFIED', entry, prev, revision })
+    return this.#recordEvent({ type: prev === undefined ? 'ADDED' : 'MODIFIED', entry, prev, revision, atMs })
   }
 
   #put(key: string, entry: CacheEntry, prev = this.#entries.get(key)): void {
@@ -201,26 +215,36 @@ export class Cacher {
 
   #recordEvent(event: CacheEvent): CacheEvent {
     this.lastRevision = event.revision
+    this.#resizeHistoryIfFull(event.atMs)
     this.#history.push(event)
-    this.#historyBytes += event.entry.sizeBytes
+    this.#historyBytes += bytesOf(event)
     this.trimHistory(historyBytesMax)
     return event
+  }
+
+  #resizeHistoryIfFull(nowMs: number): void {
+    const history = this.#history
+    const capacity = this.historyCapacity
+    if (history.length - this.#first < capacity) return
+    const oldest = history[this.#first] as CacheEvent
+    const oldestOfQuarter = history[history.length - capacity / 4] as CacheEvent
+    this.historyCapacity = resizedCapacity(capacity, nowMs - oldest.atMs, nowMs - oldestOfQuarter.atMs)
   }
 
   /** Drops the oldest events until the history is within its limits. The newest event is always kept. */
   trimHistory(bytesMax: number): void {
     for (let count = this.#history.length - this.#first; count > 1; count--) {
-      if (count <= historyEventsMax && this.#historyBytes <= bytesMax) break
+      if (count <= this.historyCapacity && this.#historyBytes <= bytesMax) break
       const oldest = this.#history[this.#first] as CacheEvent
       this.#history[this.#first++] = undefined
-      this.#historyBytes -= oldest.entry.sizeBytes
+      this.#historyBytes -= bytesOf(oldest)
       this.historyStartRevision = oldest.revision
     }
     if (this.#snapshot !== undefined && (this.#snapshot.frozenAt as number) < this.historyStartRevision)
       this.#snapshot = undefined
     while (this.#indexes.length > 0 && (this.#indexes[0] as EntryIndex).revision < this.historyStartRevision)
       this.#indexes.shift()
-    if (this.#first > Math.min(historyEventsMax, this.#history.length / 2)) {
+    if (this.#first > this.#history.length / 2) {
       this.#history = this.#history.slice(this.#first)
       this.#first = 0
     }
@@ -331,7 +355,7 @@ export class WatchCache {
    * Applies a batch of store events. It skips those already applied, because a stream may be reopened at an earlier
    * revision.
    */
-  apply(batch: StoreWatchBatch, onChange: (cacher: Cacher, event: CacheEvent) => void): void {
+  apply(batch: StoreWatchBatch, nowMs: number, onChange: (cacher: Cacher, event: CacheEvent) => void): void {
     const appliedRevision = this.revision
     for (const storeEvent of batch.events) {
       if (storeEvent.kv.modRevision <= appliedRevision) continue
@@ -347,10 +371,10 @@ export class WatchCache {
           this.#unclaimed.set(storeEvent.kv.key, copyOf(storeEvent.kv))
         continue
       }
-      const event = cacher.apply(storeEvent)
+      const event = cacher.apply(storeEvent, nowMs)
       if (event === undefined) continue
       onChange(cacher, event)
-      this.#uncheckedBytes += event.entry.sizeBytes
+      this.#uncheckedBytes += bytesOf(event)
     }
     if (this.#uncheckedBytes >= historyCheckBytes) this.#trimHistories()
     if (batch.revision > appliedRevision) this.revision = batch.revision

@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import type { CacheEntry } from '../../../../../lib/kubernetes/apiserver/storage/watch-cache/entry.js'
-import { Cacher, historyEventsMax } from '../../../../../lib/kubernetes/apiserver/storage/watch-cache/watch-cache.js'
+import { Cacher } from '../../../../../lib/kubernetes/apiserver/storage/watch-cache/watch-cache.js'
 import { type Kind, type Pod, podKind } from '../../../../../lib/kubernetes/kinds/index.js'
 import type { StoreEvent } from '../../../../../lib/store/storage/index.js'
 
@@ -35,10 +35,11 @@ t.test('an index lookup returns the same entries as a full scan after any sequen
         value: cacher.format.encode(pod as Pod),
         modRevision: ++revision
       }
-      cacher.apply({ type: isGone ? 'delete' : 'put', kv } as StoreEvent)
+      cacher.apply({ type: isGone ? 'delete' : 'put', kv } as StoreEvent, revision * 1_000)
     }
     return steps.every(step => {
-      if (typeof step === 'string') for (let count = 0; count < historyEventsMax; count++) put('a', 'busy', 'x', 'y')
+      if (typeof step === 'string')
+        for (let count = 0; count < cacher.historyCapacity; count++) put('a', 'busy', 'x', 'y')
       else if ('isGone' in step) put(step.namespace, step.name, step.label, step.node, step.isGone)
       else {
         const prefix = step.namespace === null ? cacher.prefix : `${cacher.prefix}${step.namespace}/`
