@@ -75,6 +75,8 @@ for (const name of selectedNames) {
   }
   const scenario = await (scenarios[name] as () => Promise<Scenario>)()
   console.log(`\n${scenario.name}: ${scenario.description}`)
+  if (scenario.liftsLimits === true)
+    console.log('Rate limits are lifted: kabuki has --timing quick, and a peer has no client limits.')
   try {
     const measurements = await scenario.run({ long: values.long === true, against: values.against })
     printResults(

@@ -12,6 +12,8 @@ import type { ClusterStatus } from '../lib/kubernetes/health/index.js'
 import { processCpuMs } from './process-usage.js'
 
 export const kabukiCommand = fileURLToPath(new URL('../bundle/launcher.js', import.meta.url))
+/** Lifts the rate limits. A scenario that passes these flags sets `liftsLimits`. */
+export const quickTiming = ['--timing', 'quick'] as const
 export const warmUpMs = 3_000
 const portFirst = 21_000
 const portSpan = 8_000

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Client } from '../lib/testing/index.js'
-import { type ClusterProcess, withCluster } from './cluster-process.js'
+import { type ClusterProcess, quickTiming, withCluster } from './cluster-process.js'
 import { residentBytes } from './process-usage.js'
 import { type Measurement, measureInRounds, type Scenario } from './scenario.js'
 import { webDeployment } from './week-workload.js'
@@ -18,11 +18,13 @@ const timeoutMs = 300_000
 
 export const controllerThreads: Scenario = {
   name: 'controller-threads',
+  liftsLimits: true,
   description:
     'a default cluster with a Deployment and a Service, and a thread for each controller; peer: the same with one thread for all',
   targets: [],
   run() {
-    const measureWith = (mode: string) => () => withCluster(['--ephemeral', '--controller-threads', mode], measure)
+    const measureWith = (mode: string) => () =>
+      withCluster([...quickTiming, '--ephemeral', '--controller-threads', mode], measure)
     return measureInRounds(rounds, measureWith('each'), measureWith('one'))
   }
 }

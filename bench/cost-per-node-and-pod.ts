@@ -10,7 +10,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ensurePki } from '../lib/hosts/threads/index.js'
-import { ClusterProcess, kabukiCommand } from './cluster-process.js'
+import { ClusterProcess, kabukiCommand, quickTiming } from './cluster-process.js'
 import { heapProbeEnv, measureHeaps } from './heap-probe-client.js'
 import { credentialsOf, HttpLoad, requireSuccess } from './http-load.js'
 import { ImitatedNode } from './imitated-node.js'
@@ -104,7 +104,10 @@ async function withMembers(use: (members: Members) => Promise<Measurement[]>): P
   const start = async (...options: readonly string[]): Promise<ClusterProcess> => {
     const shared = ['--etcd-servers', etcdUrl, '--service-cluster-ip-range', '10.96.0.0/16', '--runtime', 'simulated']
     started.push(
-      await ClusterProcess.startWithCommand(kabukiCommand, [...shared, ...options], { ...process.env, ...heapProbeEnv })
+      await ClusterProcess.startWithCommand(kabukiCommand, [...quickTiming, ...shared, ...options], {
+        ...process.env,
+        ...heapProbeEnv
+      })
     )
     return started.at(-1) as ClusterProcess
   }

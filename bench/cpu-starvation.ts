@@ -5,7 +5,7 @@ import { spawn } from 'node:child_process'
 import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
-import { type ClusterProcess, withCluster } from './cluster-process.js'
+import { type ClusterProcess, quickTiming, withCluster } from './cluster-process.js'
 import { credentialsOf, HttpLoad, requireSuccess } from './http-load.js'
 import type { Measurement, Scenario } from './scenario.js'
 import { deployAndWait } from './thousand-nodes.js'
@@ -19,6 +19,7 @@ const failureKinds = ['lost leases', 'elections of the store', 'restarts', 'node
 
 export const starvation: Scenario = {
   name: 'starvation',
+  liftsLimits: true,
   description: `beside ${busyPerCore} busy processes for each core: the start of ${nodes} simulated nodes, and a Deployment of 3,000 pods until all run`,
   targets: failureKinds.map(name => ({ measurement: name, at: 'most', value: 0 })),
   async run() {
@@ -29,7 +30,9 @@ export const starvation: Scenario = {
     )
     const stopBusyProcesses = () => Promise.all(busy.map(killAndWait))
     try {
-      return await withCluster(['--runtime', 'simulated', '--nodes', String(nodes)], async cluster => {
+      // The benchmark counts elections, so the store keeps its default timeout.
+      const flags = [...quickTiming, '--election-timeout', '1000', '--runtime', 'simulated', '--nodes', String(nodes)]
+      return await withCluster(flags, async cluster => {
         const running = await deployAndWait(cluster, pods, 'web', pollMs)
         await stopBusyProcesses()
         return [

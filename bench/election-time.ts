@@ -4,12 +4,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Ref } from '../lib/runtime/actor/index.js'
 import type { StoreMemberProtocol } from '../lib/store/member/index.js'
+import { electionTimeoutMsDefault, heartbeatIntervalMsDefault } from '../lib/store/storage/index.js'
 import { RealEtcd } from './real-etcd.js'
 import type { Measurement, Scenario } from './scenario.js'
 import { startMember, startStore, storeMembers } from './start-store-and-load-generator.js'
 
 const electionCount = 100
-const timing = { heartbeatIntervalMs: 100, electionTimeoutMs: 1_000 }
 const settleMs = 2_000 // The time for the killed member to restart and rejoin.
 const pollMs = 10
 const statusTimeoutMs = 500
@@ -26,7 +26,7 @@ interface Members {
 
 export const electionTime: Scenario = {
   name: 'election-time',
-  description: `from the leader's death until another member leads, in ${electionCount} elections with etcd's timing; the peer is etcd`,
+  description: `from the leader's death until another member leads, in ${electionCount} elections; the peer is etcd`,
   targets: Object.keys(quantiles).flatMap(measurement => [
     { measurement, at: 'least', value: 1 - tolerance, of: 'ratio' } as const,
     { measurement, at: 'most', value: 1 + tolerance, of: 'ratio' } as const
@@ -48,7 +48,7 @@ export const quantileOf = (values: readonly number[], share: number): number =>
   values.toSorted((a, b) => a - b)[Math.ceil(share * values.length) - 1] as number
 
 async function measureStore(): Promise<number[]> {
-  const { runtime, inject, stop } = await startStore(timing)
+  const { runtime, inject, stop } = await startStore()
   const addressOf = (index: number) => storeMembers[index] as Ref<StoreMemberProtocol>
   try {
     return await measureElections({
@@ -57,7 +57,7 @@ async function measureStore(): Promise<number[]> {
         return status.ok && status.value.leader === addressOf(index)
       },
       kill: index => inject({ action: 'kill', targets: [addressOf(index)] }),
-      restart: index => startMember(runtime, addressOf(index), timing)
+      restart: index => startMember(runtime, addressOf(index))
     })
   } finally {
     await stop()
@@ -65,7 +65,7 @@ async function measureStore(): Promise<number[]> {
 }
 
 /** Returns undefined if etcd is not on the PATH. */
-export async function measureEtcd(electionTimeoutMs = timing.electionTimeoutMs): Promise<number[] | undefined> {
+export async function measureEtcd(electionTimeoutMs = electionTimeoutMsDefault): Promise<number[] | undefined> {
   const etcd = await RealEtcd.start(storeMembers.length, [`--election-timeout=${electionTimeoutMs}`])
   if (etcd === undefined) return undefined
   try {
@@ -94,7 +94,7 @@ async function measureElections(members: Members): Promise<number[]> {
   const tookMs: number[] = []
   while (tookMs.length < electionCount) {
     // The random part spreads the kills over the time between two heartbeats.
-    await sleep(settleMs + Math.random() * timing.heartbeatIntervalMs)
+    await sleep(settleMs + Math.random() * heartbeatIntervalMsDefault)
     const leader = await waitForLeader(members, memberIndexes)
     const survivors = memberIndexes.filter(index => index !== leader)
     const startMs = performance.now()

@@ -37,6 +37,7 @@ const parts: Readonly<Record<string, SubBenchmark>> = {
 
 export const machines: Scenario = {
   name: 'machines',
+  liftsLimits: true,
   description:
     'joining and failing over on machines made of namespaces, and what nodes cost; peer: kube-apiserver on the same etcd',
   targets: writeLoads.map(({ name }) => ({ measurement: name, at: 'least', value: 1, of: 'ratio' })),

@@ -7,7 +7,7 @@
 
 import type { ChildProcess } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ClusterProcess } from './cluster-process.js'
+import { ClusterProcess, quickTiming } from './cluster-process.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
 import { processCpuMs } from './process-usage.js'
 import { createNamespace } from './sample-config-maps.js'
@@ -45,6 +45,7 @@ interface Rate {
 
 export const binding: Scenario = {
   name: 'binding',
+  liftsLimits: true,
   description: `${pods} pods that wait for a node, through the API: by processor time, of all; beside upstream's etcd, kube-apiserver and ${upstreamScheduler}`,
   targets: nodeCounts.map(nodes => ({ measurement: `at ${nodes} nodes`, at: 'least', value: 3, of: 'ratio' })),
   async run() {
@@ -76,7 +77,7 @@ export const binding: Scenario = {
 
 /** The node grace period is long, because no kubelet sends heartbeats for the benchmark's nodes. */
 const startKabukiProcess = (): Promise<ClusterProcess> =>
-  ClusterProcess.start('--ephemeral', '--nodes', '0', '--node-grace', '1h')
+  ClusterProcess.start(...quickTiming, '--ephemeral', '--nodes', '0', '--node-grace', '1h')
 const ourScheduler = 'control-0/scheduler'
 
 async function startKabuki(): Promise<ControlPlane> {

@@ -14,7 +14,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { findProgramFolder } from '../build/emulated-machines/index.js'
 import { startRegistry } from '../build/images/local-test-registry.js'
 import { Client } from '../lib/testing/index.js'
-import { ClusterProcess, kabukiCommand } from './cluster-process.js'
+import { ClusterProcess, kabukiCommand, quickTiming } from './cluster-process.js'
 import { median } from './measurement-rounds.js'
 import { removePods, startPods } from './pod-starts.js'
 import { pssBytesByProgram } from './process-usage.js'
@@ -49,6 +49,7 @@ interface SystemUnderTest {
 
 export const containers: Scenario = {
   name: 'containers',
+  liftsLimits: true,
   description:
     'pods of a cached image, run by runc on one node; peer: kubelet and containerd under upstream’s control plane, and for Services the pod’s address',
   targets: [
@@ -73,7 +74,7 @@ export const containers: Scenario = {
         console.log(`NO PEER, kabuki is measured alone: ${error.message}`)
       )
       cleanups.push(() => machine?.stop())
-      const cluster = await up('--nodes', '1', '--stores', '1')
+      const cluster = await up(...quickTiming, '--nodes', '1', '--stores', '1')
       const client = new Client(cluster.kubeconfig)
       cleanups.push(
         () => cluster.stop(),

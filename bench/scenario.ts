@@ -39,6 +39,8 @@ export interface BenchmarkSettings {
 export interface Scenario {
   readonly name: string
   readonly description: string
+  /** Set if kabuki runs with `--timing quick`, and upstream's programs, if any, without their rate limits. */
+  readonly liftsLimits?: true
   readonly targets: readonly PerformanceTarget[]
   readonly run: (settings: BenchmarkSettings) => Promise<readonly Measurement[]>
 }

@@ -20,7 +20,7 @@ const heapRuns = 2_000
 const longHeapRuns = 10_000
 
 const failoverOf = (nodes: number): string => `
-cluster: { nodes: ${nodes}, electionTimeoutMs: 1000 }
+cluster: { nodes: ${nodes} }
 steps:
   - wait: 5s
   - fault: { action: kill, targets: [store:leader], stayDown: true }

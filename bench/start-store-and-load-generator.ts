@@ -8,7 +8,6 @@ import { type Fault, Injector } from '../lib/faults/index.js'
 import { runSteps, ThreadsHost } from '../lib/faults/threads/index.js'
 import { ClusterRuntime } from '../lib/hosts/threads/index.js'
 import { machineOf, type Ref } from '../lib/runtime/actor/index.js'
-import type { MemberConfig } from '../lib/store/member/index.js'
 import type { LoadProtocol, StoreLoadArgs } from './store-load.js'
 
 export const storeMembers = ['control-0/store', 'control-1/store', 'control-2/store']
@@ -20,9 +19,7 @@ export interface StoreRuntime {
   readonly stop: () => Promise<void>
 }
 
-type Timing = Pick<MemberConfig, 'heartbeatIntervalMs' | 'electionTimeoutMs'>
-
-export async function startStore(timing: Timing = {}): Promise<StoreRuntime> {
+export async function startStore(): Promise<StoreRuntime> {
   const dataDir = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-'))
   const bundle = new URL('../bundle/', import.meta.url)
   const runtime = await ClusterRuntime.start({
@@ -36,7 +33,7 @@ export async function startStore(timing: Timing = {}): Promise<StoreRuntime> {
     fs.rmSync(dataDir, { recursive: true, force: true })
   }
   try {
-    for (const member of storeMembers) await startMember(runtime, member, timing)
+    for (const member of storeMembers) await startMember(runtime, member)
     const args: StoreLoadArgs = { members: storeMembers }
     await runtime.startActor(loadGenerator, 'load', args, loadGenerator)
   } catch (error) {
@@ -53,5 +50,5 @@ export async function startStore(timing: Timing = {}): Promise<StoreRuntime> {
   return { runtime, inject: fault => runSteps(injector.inject(fault)), stop }
 }
 
-export const startMember = (runtime: ClusterRuntime, member: string, timing: Timing = {}): Promise<void> =>
-  runtime.startActor(member, 'store', { clusterId: 'bench', members: storeMembers, ...timing }, member)
+export const startMember = (runtime: ClusterRuntime, member: string): Promise<void> =>
+  runtime.startActor(member, 'store', { clusterId: 'bench', members: storeMembers }, member)

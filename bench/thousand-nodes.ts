@@ -2,7 +2,7 @@
 // rollout of ten pods per node, and the cost when idle.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type ClusterProcess, commandOfCheckout, warmUp, withCluster } from './cluster-process.js'
+import { type ClusterProcess, commandOfCheckout, quickTiming, warmUp, withCluster } from './cluster-process.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
 import { hasKwok, withKwok } from './kwok-cluster.js'
 import { peakResidentBytes, residentBytes } from './process-usage.js'
@@ -19,6 +19,7 @@ type MeasuredCluster = Pick<ClusterProcess, 'kubeconfig' | 'cpuMs'>
 
 export const nodes: Scenario = {
   name: 'nodes',
+  liftsLimits: true,
   description: `1,000 simulated nodes until all are Ready; a Deployment of ${podsPerNode} pods a node until all run; then nothing. Median of ${rounds} clusters, and with --long one of 5,000 nodes; peer: the checkout of --against, or else one run of kwok`,
   targets: [
     { measurement: 'start to ready', at: 'most', value: 20 },
@@ -57,6 +58,7 @@ export const nodes: Scenario = {
 /** This is a size that the peer handles comfortably on two cores. */
 export const hundredNodes: Scenario = {
   name: 'hundred-nodes',
+  liftsLimits: true,
   description: `100 simulated nodes, and a Deployment of ${podsPerNode} pods a node until all run. Median of ${rounds} clusters; peer: one run of kwok`,
   targets: [{ measurement: 'pods running', at: 'least', value: 1, of: 'ratio' }],
   async run() {
@@ -84,7 +86,7 @@ function measure(count: number, includesIdle: boolean, command?: string): Promis
       ...(includesIdle ? await measureIdle(cluster) : [])
     ]
   }
-  return withCluster(['--runtime', 'simulated', '--nodes', String(count)], use, command)
+  return withCluster([...quickTiming, '--runtime', 'simulated', '--nodes', String(count)], use, command)
 }
 
 /** kwok takes several minutes, so it runs only in the second round. */
