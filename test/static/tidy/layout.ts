@@ -100,7 +100,7 @@ const nodeImplementations: Record<string, Folder> = {
     'http',
     'network sockets namespace/node',
     ['ws'],
-    'response-body large-body-limiter idle-gc exchange decline-upgrade http2 streams'
+    'response-body large-body-limiter idle-gc backlog-monitor exchange decline-upgrade http2 streams'
   ),
   ...nodePort('grpc', 'network'),
   'lib/io/grpc/client': { imports: [...base, 'lib/io/grpc'], node: true },
