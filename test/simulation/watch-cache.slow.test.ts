@@ -1,7 +1,8 @@
 // Tests which lists the watch cache serves without the store, and when it sends bookmarks.
 
 import t from 'tap'
-import { ask } from '../../lib/runtime/actor/index.js'
+import { decodeWatchEvents } from '../../lib/kubernetes/client/index.js'
+import { ask, open } from '../../lib/runtime/actor/index.js'
 import { Cluster, inDefault } from './simulated-cluster.js'
 
 const configMaps = '/api/v1/namespaces/kube-public/configmaps'
@@ -117,4 +118,29 @@ t.test('the version of an idle kind advances every ten minutes', async t => {
   t.strictSame(types, [])
   cluster.wait(60)
   t.strictSame(types, ['BOOKMARK'])
+})
+
+t.test('a watch resumes from any version of the last 75 s, and gets 410 Expired for one that was dropped', async t => {
+  const cluster = new Cluster({ nodes: 0, stores: 1 })
+  const create = () => cluster.request('POST', configMaps, { metadata: { generateName: 'a-' } })
+  create()
+  const { resourceVersion } = cluster.get(configMaps).metadata
+  const path = `${configMaps}?watch=1&resourceVersion=${resourceVersion}`
+  const firstEvent = () =>
+    cluster.resultOf(
+      cluster.world.client.run(function* () {
+        const opened = yield* open('control-0/apiserver', 5000, 'watch', { method: 'GET', path })
+        const batch = yield* opened.value.next(5000)
+        opened.value.close()
+        return [...decodeWatchEvents(batch.items[0])][0]
+      })
+    )
+  for (let count = 0; count < 150; count++) create()
+  t.equal(firstEvent().type, 'ADDED')
+  cluster.wait(76)
+  for (let count = 0; count < 60; count++) create()
+  t.match(firstEvent(), {
+    type: 'ERROR',
+    object: { kind: 'Status', code: 410, reason: 'Expired', message: /^too old resource version: \d+ \(\d+\)$/ }
+  })
 })

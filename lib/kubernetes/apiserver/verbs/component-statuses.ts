@@ -43,8 +43,10 @@ function checkLeaderLease(storage: Storage, name: string): string | undefined {
   const { spec } = (entry?.object() ?? {}) as Partial<Lease>
   const renewedMs = parseTime(spec?.renewTime ?? '')
   if (entry === undefined || renewedMs === undefined || !spec?.holderIdentity) return `no ${name} leads`
-  const { clusterMs } = storage.ctx
-  const sinceRenewalMs = storage.ages?.ageMs(entry.revision, clusterMs) ?? clusterMs - renewedMs
+  const { clusterMs, nowMs } = storage.ctx
+  // In a shared store, the holder may have another clock.
+  const isShared = storage.ages !== undefined
+  const sinceRenewalMs = isShared ? storage.cache.ages.ageMs(entry.revision, nowMs) : clusterMs - renewedMs
   return sinceRenewalMs > (spec.leaseDurationSeconds ?? 0) * 1000
     ? `no ${name} has led for ${Math.round(sinceRenewalMs / 1000)} s`
     : undefined

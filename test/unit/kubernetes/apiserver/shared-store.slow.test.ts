@@ -94,14 +94,14 @@ t.test('the endpoints of the `kubernetes` Service are exactly the live API serve
   t.equal(version(), before, 'neither clock skew nor a store outage removes a server')
 
   world.killMachine('m1', true)
-  servers.advance(22_000)
+  servers.advance(28_000)
   t.equal(servers.endpoints(), '1,3 at 6443')
   world.restartMachine('m1')
   servers.advance(1_000)
   t.equal(servers.endpoints(), '1,2,3 at 6443')
 
   servers.request(0, 'DELETE', '/api/v1/namespaces/default/endpoints/kubernetes')
-  servers.advance(4_000)
+  servers.advance(11_000)
   t.equal(servers.endpoints(), '1,2,3 at 6443', 'deleted Endpoints are recreated')
   servers.run(() => ask(server(2), 1_000, 'leave'))
   t.equal(servers.endpoints(), '1,2 at 6443', 'a server that stops gracefully is removed immediately')
@@ -113,7 +113,7 @@ t.test('the `kubernetes` Service lists only API servers that use the same port a
   const servers = new Servers([7001, 7002, 7001])
   t.equal(servers.endpoints(), '1,3 at 7001')
   servers.world.killMachine('m0', true)
-  servers.advance(22_000)
+  servers.advance(28_000)
   t.equal(servers.endpoints(1), '2 at 7002')
 })
 

@@ -228,26 +228,11 @@ t.test('a watch reports ADDED and DELETED when an object starts or stops matchin
   t.strictSame(allNamespacesWatch.types, ['BOOKMARK', 'ADDED a', 'ADDED b', 'MODIFIED a', 'MODIFIED b', 'DELETED b'])
 })
 
-t.test('a watch ends at its timeout, and a watch from too old a version gets 410 Expired', async t => {
+t.test('a watch ends at its timeout', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const shortWatch = cluster.watch(`${configMaps}?watch=1&timeoutSeconds=1&allowWatchBookmarks=true`)
-  const { body } = await cluster.post(configMaps, configMap('a'))
-  for (let index = 0; index < 1100; index++) {
-    const value = Buffer.from(
-      JSON.stringify({ kind: 'ConfigMap', apiVersion: 'v1', metadata: { name: 'a', namespace: 'default', uid: 'u' } })
-    )
-    cluster.store.mvcc.apply({ type: 'put', key: '/registry/configmaps/default/a', value })
-  }
-  await cluster.post(configMaps, configMap('z'))
-  const old = cluster.watch(`${configMaps}?watch=1&resourceVersion=${body.metadata.resourceVersion}`)
-  await cluster.until('the watch from the old version ends', () => old.ended !== undefined)
-  t.match(old.events, [
-    {
-      type: 'ERROR',
-      object: { kind: 'Status', code: 410, reason: 'Expired', message: /^too old resource version: \d+ \(\d+\)$/ }
-    }
-  ])
+  await cluster.post(configMaps, configMap('a'))
   await cluster.until('the watch with a timeout ends', () => shortWatch.ended !== undefined)
   t.equal(shortWatch.types.at(-1), 'BOOKMARK', 'the watch ends with a bookmark')
   t.equal(shortWatch.ended, 'end')

@@ -377,7 +377,7 @@ t.test('the event feed of a simulated cluster reports an election, a Deployment 
     /^web has all 4 pods ready [\d.]+ ms after it was created/,
     /^You cut the power of control-0/,
     // The term may be above 2, because the vote can split.
-    /becomes leader in term [2-9] .* ms after its predecessor died/,
+    /becomes leader in term [2-9] .* s after its predecessor died/,
     /^control-0 .*again .* after it died/,
     /^The store accepts writes again/,
     /^You kill worker-1/,
