@@ -71,7 +71,7 @@ t.test('a fault is not reported as noticed because of a reaction to an earlier f
   const tracker = new FaultImpactTracker()
   const noticedUs = story.sentences().find(({ text }) => text === 'worker-1 is NotReady').atUs
   // The API server records the cause of a write a moment after the write is visible.
-  tracker.add(records.filter(({ atUs }) => atUs <= noticedUs + 10_000))
+  tracker.add(records.filter(({ atUs }) => atUs <= noticedUs + second))
   const [kill, pause] = records.filter(({ what, isHarm }) => what === 'deed' && isHarm)
   t.equal(tracker.impactOf(kill, undefined, { isAffected: false }).noticedUs, noticedUs)
   t.hasStrict(tracker.impactOf(pause, undefined, { isAffected: false }), { noticedUs: undefined, hasReactions: true })

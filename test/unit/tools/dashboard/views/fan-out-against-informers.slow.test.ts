@@ -14,7 +14,9 @@ import { resourceOf } from '../../../../../lib/tools/dashboard/views/watches/wat
 import { historyFrom } from '../../../observability/history/trace-record-builders.js'
 import { playgroundActors, webManifest } from '../playground/fixture-cluster.js'
 
-const config = { ...defaultClusterConfig, ...playgroundClusterConfig, apiservers: 3, schedulers: 3 }
+// With one store member and quick timing, all writes come right after the scaling, whichever machine is cut off.
+const replicas = { stores: 1, apiservers: 3, schedulers: 3 }
+const config = { ...defaultClusterConfig, ...playgroundClusterConfig, ...replicas, timing: 'quick' }
 const cast = { ...playgroundActors, machines: buildTopology(config, networkedEnvironment).machines }
 const service =
   'apiVersion: v1\nkind: Service\nmetadata: {name: web}\nspec: {selector: {app: web}, ports: [{port: 80}]}'
@@ -107,7 +109,7 @@ function compare(history: ClusterHistory, samples) {
 
 const cases = [
   ['nothing is wrong', '', '', undefined],
-  ['an API server is cut off', '2000:cut:control-2/apiserver', '6000:heal', 'its API server is cut off'],
+  ['an API server is cut off', '2000:cut:control-2', '6000:heal', 'its API server is cut off'],
   ['an API server is paused', '2000:pause:control-1/apiserver', '4000:heal', 'its API server is paused'],
   ['an API server dies', '2490:kill:control-1/apiserver', '', undefined],
   ['a rule holds watches', '2000:api:worker-1/kube-proxy:watch=hold', '4000:heal', 'it is affected by the fault api-1'],
@@ -133,7 +135,7 @@ for (const [index, [title, before, after, reason]] of cases.entries())
   })
 
 t.test('the picture claims nothing false from an incomplete record', t => {
-  const { history, records, samples } = run(20, '2000:cut:control-2/apiserver', '6000:heal')
+  const { history, records, samples } = run(20, '2000:cut:control-2', '6000:heal')
   const isRecent = record => record.what === 'message' && record.sentUs > scaleUs
   const gap = { what: 'gap', sinceUs: scaleUs, atUs: endUs, messages: 1 }
   const sampled = compare(
