@@ -42,7 +42,7 @@ export const apiMutations: readonly Mutation[] = [
     modelledOn:
       'Kubernetes [#58545](https://github.com/kubernetes/kubernetes/issues/58545), delete notifications carried an old resource version',
     file: 'lib/kubernetes/apiserver/storage/watch-cache/watch-cache.ts',
-    replace: [['entry: prev.atRevision(revision).packIfLarge(), prev, revision })', 'entry: prev, prev, revision })']],
+    replace: [['entry: prev.atRevision(revision).packIfLarge(),', 'entry: prev,']],
     workload: 'apiservers',
     caught: { seeds: 6, of: 6 },
     seedsMax: 10,

@@ -81,7 +81,7 @@ export const leaseMutations: readonly Mutation[] = [
       // still rejected.
       ['const checkpointMsMin = 1_000', 'const checkpointMsMin = 1e9'],
       // Allow one-second leases, so that enough leases expire during a run.
-      ['const ttlSecondsMinDefault = 2', 'const ttlSecondsMinDefault = 1', 'lib/store/member/leases/lessor.ts']
+      ['return Math.ceil((ticks * tickMsOf(config)) / 1000)', 'return 1', 'lib/store/member/leases/lessor.ts']
     ],
     workload: 'leases',
     caught: { seeds: 9, of: 20 },

@@ -133,7 +133,7 @@ const leaderFaults = [
     'kill',
     'store',
     { stayDown: true },
-    /^You killed (\S+)\. \S+ became the leader for term 2, because \1 had exited\.$/
+    /^You killed (\S+)\. \S+ became the leader for term 2, because it had not heard from \1 for an election timeout\.$/
   ],
   [
     'pause',
