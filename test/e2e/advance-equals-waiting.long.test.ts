@@ -1,118 +1,97 @@
-// Tests that advancing the clock on threads is the same as waiting. Each pair of a fault and a target runs three times:
-// two runs wait, and judge the one that advances. docs/contributing/testing.md lists the variables.
+// Tests that durations have the same distribution whether the clock is advanced or the test waits. The waited runs are
+// seeds of the simulator. They judge advances in the simulator, and on threads under a client's constant load.
+//
+// Chance cannot fail the test. The seeds are fixed, and on threads the tolerance exceeds a duration's whole spread.
 
-import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
+import { startCluster } from '../../lib/index.js'
+import { Cluster } from '../simulation/simulated-cluster.js'
 import { skipUnlessLong } from '../support/long.js'
-import { compare } from './advance-equals-waiting/compare.js'
-import { faultKinds, noFault, type Pair, pairs } from './advance-equals-waiting/pairs.js'
-import {
-  clusterCountMax,
-  describeRun,
-  type Mode,
-  type Prepared,
-  prepare,
-  run,
-  type TimedResult
-} from './advance-equals-waiting/run.js'
-import { sealed } from './advance-equals-waiting/sealed.js'
-import { createPool } from './pool.js'
+import { type Scenario, scenarios } from './advance-equals-waiting/scenarios.js'
 
-const { ONLY = '', SEALED, CACHE, CLUSTERS = '12', JUDGED = 'advance', VERBOSE } = process.env
-const skip = skipUnlessLong
-/** Starting a cluster takes seconds of CPU time, which the running clusters must not feel. */
-const startCountMax = 2
-const startAttemptsMax = 2
-const timeoutMs = 3_500_000
+type PassTime = (cluster: Cluster, seconds: number) => void
 
-t.setTimeout(timeoutMs)
+const seeds = [1, 2, 3, 4, 5, 6, 7]
+const threadRuns = [1, 2, 3]
+/** Timestamps count whole seconds. */
+const quantileToleranceS = 1
+/** On threads, work takes real time. The median leaves out one run that a busy machine delays by more. */
+const workS = 3
+const timeout = 1_800_000
 
-const withCluster = createPool(Math.min(Number(CLUSTERS), clusterCountMax))
-const withStart = createPool(startCountMax)
+const wait: PassTime = (cluster, seconds) => cluster.wait(seconds)
 
-/** Only the preparation is repeated, and never a run. */
-async function prepareWithRetries(slot: number): Promise<Prepared> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await prepare(slot)
-    } catch (error) {
-      if (attempt === startAttemptsMax) throw error
-      t.comment(`starting another cluster, because ${(error as Error).message}`)
+const advance: PassTime = ({ host, world }, seconds) => {
+  const advanced = host.advanceClock(seconds * 1000)
+  world.runUntil(() => advanced.done, Number.MAX_SAFE_INTEGER)
+}
+
+/** This imitates an advance whose monotonic clocks fall behind. */
+const advanceInexactly: PassTime = (cluster, seconds) => {
+  for (let second = 0; second < seconds; second++) {
+    cluster.world.jumpTimeOfDay(700)
+    cluster.wait(0.3)
+  }
+}
+
+const sorted = (durationsS: readonly number[]): number[] => durationsS.toSorted((a, b) => a - b)
+const medianOf = (durationsS: readonly number[]): number => sorted(durationsS)[durationsS.length >> 1]
+const format = (durationsS: readonly number[]): string => durationsS.map(seconds => seconds.toFixed(1)).join(' ')
+
+const haveSameQuantiles = (a: readonly number[], b: readonly number[]): boolean =>
+  a.every((seconds, index) => Math.abs(seconds - b[index]) <= quantileToleranceS)
+
+const haveNearMedians = ({ spreadS }: Scenario, a: readonly number[], b: readonly number[]): boolean =>
+  Math.abs(medianOf(a) - medianOf(b)) <= spreadS + workS
+
+async function measureInSimulator(scenario: Scenario, passTime: PassTime): Promise<number[]> {
+  const durationsS = []
+  for (const seed of seeds) {
+    const cluster = new Cluster(scenario.cluster, seed)
+    const seconds = await scenario.measure({
+      request: async (method, path, body) => cluster.request(method, path, body),
+      inject: async fault => cluster.resultOf(cluster.host.inject(fault as any)),
+      pass: async seconds => passTime(cluster, seconds)
+    })
+    durationsS.push(seconds)
+  }
+  return sorted(durationsS)
+}
+
+async function measureOnThreads(scenario: Scenario): Promise<number> {
+  const cluster = await startCluster({ ...scenario.cluster, timing: 'kubernetes', runtime: 'simulated' })
+  const request = (method: string, path: string, body?: object) => cluster.client.request(method, path, body)
+  async function pass(seconds: number): Promise<void> {
+    let isAdvancing = true
+    const advanced = cluster.clock.advance(seconds * 1000).finally(() => (isAdvancing = false))
+    while (isAdvancing) await request('GET', '/api/v1/namespaces')
+    await advanced
+  }
+  try {
+    return await scenario.measure({ request, inject: fault => cluster.chaos.inject(fault as any), pass })
+  } finally {
+    await cluster.stop()
+  }
+}
+
+t.setTimeout(timeout)
+
+for (const scenario of scenarios)
+  t.test(scenario.name, { skip: skipUnlessLong, timeout }, async t => {
+    const waited = await measureInSimulator(scenario, wait)
+    t.ok(waited.at(-1) - waited[0] <= scenario.spreadS, `the waited runs are within the spread: ${format(waited)}`)
+
+    const advanced = await measureInSimulator(scenario, advance)
+    t.ok(haveSameQuantiles(waited, advanced), `advanced runs in the simulator match: ${format(advanced)}`)
+
+    if (scenario.needsAllClocks) {
+      const inexact = await measureInSimulator(scenario, advanceInexactly)
+      const isAccepted = haveSameQuantiles(waited, inexact) || haveNearMedians(scenario, waited, inexact)
+      t.notOk(isAccepted, `both comparisons reject an inexact advance: ${format(inexact)}`)
     }
-  }
-}
 
-const runOnce = (pair: Pair, mode: Mode): Promise<TimedResult> =>
-  withCluster(async slot => {
-    const prepared = await withStart(() => prepareWithRetries(slot))
-    return run(prepared, pair, mode).finally(() => prepared.cluster.stop())
+    if (!scenario.runsOnThreads) return
+    const onThreads = []
+    for (const _ of threadRuns) onThreads.push(await measureOnThreads(scenario))
+    t.ok(haveNearMedians(scenario, waited, onThreads), `advanced runs on threads match: ${format(onThreads)}`)
   })
-
-async function waitedRun(pair: Pair, number: number): Promise<TimedResult> {
-  if (CACHE === undefined) return runOnce(pair, 'wait')
-  const hash = createHash('sha256').update(describeRun(pair)).digest('hex').slice(0, 8)
-  const file = join(CACHE, `${pair.name.replace(/\W+/g, '-')}-${hash}-${number}.json`)
-  if (existsSync(file)) return JSON.parse(readFileSync(file, 'utf8'))
-  const result = await runOnce(pair, 'wait')
-  mkdirSync(CACHE, { recursive: true })
-  writeFileSync(file, JSON.stringify(result, undefined, 2))
-  return result
-}
-
-/** Returns the differences, and the lines that describe the pair. */
-async function judge(pair: Pair): Promise<{ summary: string; differences: string[]; notes: string[] }> {
-  const runs = [
-    waitedRun(pair, 1),
-    waitedRun(pair, 2),
-    JUDGED === 'wait' ? waitedRun(pair, 3) : runOnce(pair, 'advance')
-  ]
-  await Promise.allSettled(runs)
-  const [first, second, judged] = await Promise.all(runs)
-  const { judgedCount, differences, varies } = compare(first, second, judged)
-  const unprovoked = pair === noFault ? judged.changes.map(({ what }) => `without a fault: ${what}`) : []
-  const timeline = judged.changes.map(({ what, atMs, causes }) => `${atMs} ms: ${what} [${causes.join('; ')}]`)
-  return {
-    summary: `${judgedCount} changes compared, ${varies.length} details vary, ${judged.realMs} ms of real time`,
-    differences: [...differences, ...unprovoked],
-    notes: [...varies.map(text => `varies: ${text}`), ...(VERBOSE === undefined ? [] : timeline)]
-  }
-}
-
-function isSelected({ name }: Pair): boolean {
-  if (SEALED !== undefined && sealed.includes(name) !== (SEALED === 'only')) return false
-  return new RegExp(ONLY).test(name)
-}
-
-t.test('every kind of fault has a pair, and every sealed pair exists', { skip }, async t => {
-  const names = pairs.map(({ name }) => name)
-  const unpaired = faultKinds.filter(kind => !names.some(name => name.startsWith(`${kind.name} `)))
-  t.strictSame(unpaired, [])
-  t.strictSame(
-    sealed.filter(name => !names.includes(name)),
-    []
-  )
-})
-
-t.test('advancing the clock has the same result as waiting', { skip, timeout: timeoutMs }, async t => {
-  if (![undefined, 'skip', 'only'].includes(SEALED)) throw new Error('SEALED must be "skip" or "only"')
-  if (!(Number(CLUSTERS) >= 1)) throw new Error('CLUSTERS must be a positive number')
-  const selected = pairs.filter(isSelected)
-  const failed: string[] = []
-  async function report(pair: Pair): Promise<void> {
-    const { summary, differences, notes } = await judge(pair).catch((error: Error) => ({
-      summary: 'a run failed',
-      differences: [error.message],
-      notes: []
-    }))
-    const isSame = differences.length === 0
-    t.ok(isSame, `${pair.name}: ${summary}`, { diagnostic: false })
-    if (!isSame) failed.push(pair.name)
-    for (const line of [...differences, ...notes]) t.comment(`  ${line}`)
-  }
-  await Promise.all(selected.map(report))
-  t.ok(selected.length > 0, 'at least one pair is selected')
-  t.comment(`${selected.length - failed.length} of ${selected.length} pairs pass`)
-  if (failed.length > 0) t.comment(`failed: ${failed.join(', ')}`)
-})

@@ -154,3 +154,15 @@ t.test('an advance waits for a webhook in real time, and ends no watch', { timeo
   const watches = requests.filter(({ verb, resource }) => verb === 'watch' && resource === 'configmaps')
   t.equal(watches.length, 1, 'the client did not have to reconnect')
 })
+
+t.test('a cluster is not settled while a request waits for its rate limit', { timeout }, async t => {
+  // The waits are too long to be taken for retries.
+  const cluster = await startCluster({ nodes: 0, stores: 1, kubeApiQps: 1, kubeApiBurst: 1 })
+  t.teardown(() => cluster.stop())
+  const labels = { app: 'web' }
+  const template = { metadata: { labels }, spec: { containers: pod.spec.containers } }
+  const spec = { replicas: 2, selector: { matchLabels: labels }, template }
+  await cluster.client.create({ apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata: { name: 'web' }, spec })
+  await cluster.settled({ timeoutMs: timeout })
+  t.equal((await cluster.client.list('v1', 'Pod')).length, 2)
+})

@@ -24,7 +24,7 @@ export const parts: readonly Part[] = [
   },
   { name: 'install', files: /^(e2e\/package-install|containers\/image-store)/, isBackground: true },
   { name: 'fault-effects', files: /^e2e\/fault-effects/, runsAlone: true },
-  { name: 'advance', files: /^e2e\/advance-equals-waiting/, runsAlone: true },
+  { name: 'advance', files: /^e2e\/advance-equals-waiting/ },
   { name: 'scenarios', files: /^e2e\/standard-scenarios/ },
   { name: 'databases', files: /^e2e\/database-examples/ },
   { name: 'planted', files: /^e2e\/planted/ },
