@@ -67,6 +67,8 @@ const retryWaitMsMax = 2_000
 const pollMsMax = 50
 /** How long an advance waits for what the programs do after its last step. */
 const consequencesMsMax = 2_000
+/** An advance that is not continued within this time has been stopped. */
+const abandonedAfterMs = 2_000
 /** A sleep is skipped in steps of at most a hundredth of its length, or one second if that is longer. */
 const stepsPerSleep = 100
 const sleepStepMsMin = 1_000
@@ -81,6 +83,7 @@ export class ClockFollowers {
   #requestedAtMs = 0
   #retriesSinceMs: number | undefined
   #delayMs: number | undefined
+  #abandonedTimer: NodeJS.Timeout | undefined
   #lastAdvance = { fromMs: 0, steps: 0 }
 
   constructor(cluster: FollowedCluster) {
@@ -168,6 +171,7 @@ export class ClockFollowers {
     const isOver = (): boolean => runtime.clock.nowMs() >= start.untilMs || performance.now() >= endMs
     let plan = start
     let skippedMs = 0
+    clearTimeout(this.#abandonedTimer)
     if (this.#lastAdvance.fromMs !== plan.fromMs) this.#lastAdvance = { fromMs: plan.fromMs, steps: 0 }
     while ((await this.#untilIdle(isOver, 'advance')) && !isOver()) {
       const untilMs = runtime.clock.nowMs() + this.#chooseStepMs(this.#lastAdvance.steps++, jumpMsMax(plan))
@@ -177,12 +181,15 @@ export class ClockFollowers {
       skippedMs += outcome.skippedMs
       await this.#catchUp()
     }
-    if (runtime.clock.nowMs() >= plan.untilMs) {
-      const settledByMs = performance.now() + consequencesMsMax
-      await this.#untilIdle(() => performance.now() >= settledByMs, 'advance')
-    }
-    this.#forceCatchUp()
+    if (runtime.clock.nowMs() >= plan.untilMs) await this.#finishAdvance()
+    else this.#abandonedTimer = setTimeout(() => this.#forceCatchUp(), abandonedAfterMs).unref()
     return { plan, skippedMs }
+  }
+
+  async #finishAdvance(): Promise<void> {
+    const endMs = performance.now() + consequencesMsMax
+    await this.#untilIdle(() => performance.now() >= endMs, 'advance')
+    this.#forceCatchUp()
   }
 
   async #skip(params: Omit<SkipParams, 'ms'>, remainingMs: (skippedMs: number) => number): Promise<SkipReply> {
