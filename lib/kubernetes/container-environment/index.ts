@@ -17,3 +17,4 @@ export {
   unknownHookSeconds
 } from './modelled-program.js'
 export { isClusterFirst, resolvConf } from './resolv-conf.js'
+export { ignoresStopSignal } from './stop-signal-handler.js'

@@ -1,4 +1,4 @@
-// The periods and waits of a kubelet's pod workers, with upstream's defaults. All are on the cluster clock.
+// The periods and waits of a kubelet, with upstream's defaults. All are on the cluster clock.
 
 import type { RateLimit } from '../client/index.js'
 
@@ -22,6 +22,8 @@ export interface KubeletTiming {
   readonly registryRate: RateLimit
   /** How long a pull takes if the runtime asks no registry. */
   readonly standInPullMs: number
+  /** How often a simulated node that shares a thread checks its status. With thousands, that is their main cost. */
+  readonly sharedStatusCheckMs: number
 }
 
 export const defaultKubeletTiming: KubeletTiming = {
@@ -35,7 +37,8 @@ export const defaultKubeletTiming: KubeletTiming = {
   parallelPullsMax: 1,
   registryRate: { qps: 5, burst: 10 },
   // Faster pulls would exceed the rate, which those from a real registry rarely do.
-  standInPullMs: 200
+  standInPullMs: 200,
+  sharedStatusCheckMs: 10_000
 }
 
 /** Returns the time until the next tick of a ticker that has ticked `sinceMs` ago. A period of 0 leaves no wait. */

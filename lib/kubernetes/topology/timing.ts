@@ -49,7 +49,8 @@ const timings: Readonly<Record<TimingName, Timing>> = {
       unhandledStopWaitMsMax: 0,
       parallelPullsMax: 1_000,
       registryRate: { qps: -1, burst: 0 },
-      standInPullMs: 0
+      standInPullMs: 0,
+      sharedStatusCheckMs: 60_000
     },
     proxy: { minSyncPeriodMs: 0, syncDurationMs: 0 },
 

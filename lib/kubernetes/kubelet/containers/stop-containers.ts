@@ -5,6 +5,7 @@
 // the grace period expires first, the signal is sent anyway, and SIGKILL follows after `graceSecondsMin`.
 
 import { type Delay, delay, type Flow, type FlowHandle } from '../../../runtime/actor/index.js'
+import { ignoresStopSignal } from '../../container-environment/index.js'
 import type { Container, LifecycleHandler, Pod } from '../../kinds/index.js'
 import type { ContainerView, PodTermination, PodView } from '../container-state-snapshot.js'
 import { refusal } from '../node/runtime-health.js'
@@ -13,7 +14,6 @@ import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 import { isSimulated } from '../probes/prober.js'
 import type { ContainerRecord } from './container-spec-and-back-offs.js'
 import { graceMs, graceSecondsMin, killingEventMessage, runHook } from './grace-periods-hooks-and-deletion.js'
-import { ignoresStopSignal } from './stop-signal-handler.js'
 
 const killRepeatMs = 5_000 // SIGKILL is repeated at this interval until the container exits.
 
@@ -128,7 +128,7 @@ export class ContainerStops {
   }
 
   #wouldIgnoreSignal(container: Container): boolean {
-    return isSimulated(this.#host, container) && ignoresStopSignal(this.#owner.pod, container)
+    return isSimulated(this.#host, container) && ignoresStopSignal(this.#owner.pod.spec, container)
   }
 
   /**

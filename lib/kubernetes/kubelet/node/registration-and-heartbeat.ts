@@ -78,14 +78,13 @@ export const nodeIntervalsDefault: NodeIntervals = {
   statusCheckMs: 10_000,
   statusReportMs: 300_000
 }
-// With thousands of simulated nodes, status checks are the main cost, so those that share a thread check less often.
-const simulatedStatusCheckMs = 60_000
 
-export const resolveNodeIntervals = (overrides: Partial<NodeIntervals>, isSimulated: boolean): NodeIntervals => ({
+/** `sharedStatusCheckMs` is undefined unless the node is simulated. */
+export const resolveNodeIntervals = (overrides: Partial<NodeIntervals>, sharedStatusCheckMs: number | undefined): NodeIntervals => ({
   leaseRenewMs: overrides.leaseRenewMs ?? nodeIntervalsDefault.leaseRenewMs,
   statusCheckMs:
     overrides.statusCheckMs ??
-    (isSimulated && overrides.togetherAtMs !== undefined ? simulatedStatusCheckMs : nodeIntervalsDefault.statusCheckMs),
+    (overrides.togetherAtMs === undefined ? undefined : sharedStatusCheckMs) ?? nodeIntervalsDefault.statusCheckMs,
   statusReportMs: overrides.statusReportMs ?? nodeIntervalsDefault.statusReportMs,
   ...(overrides.togetherAtMs !== undefined && { togetherAtMs: overrides.togetherAtMs })
 })

@@ -1,7 +1,7 @@
 // Tests in virtual time how long a kubelet takes, with upstream's timing and with quick timing.
 
 import t from 'tap'
-import { ignoresStopSignal } from '../../../../lib/kubernetes/kubelet/containers/stop-signal-handler.js'
+import { ignoresStopSignal } from '../../../../lib/kubernetes/container-environment/index.js'
 import { nextBackOffEntry, reducedBackOff } from '../../../../lib/kubernetes/kubelet/crash-back-off.js'
 import { restartAtMs } from '../../../../lib/kubernetes/kubelet/sync-retries.js'
 import { timingOf } from '../../../../lib/kubernetes/topology/timing.js'
@@ -82,7 +82,7 @@ t.test('a simulated `sleep` takes its whole grace period, except with quick timi
 })
 
 t.test('a command shows whether its PID 1 has a handler', async t => {
-  const ignores = (command: string[], spec = {}) => ignoresStopSignal({ spec }, { command })
+  const ignores = (command: string[], spec = {}) => ignoresStopSignal(spec, { command })
   for (const script of ['sleep 9', 'while true; do date; done', 'echo hi && exec tail -f /dev/null', 'work & wait'])
     t.ok(ignores(['/bin/sh', '-ec', script]), script)
   for (const script of ['trap exit TERM; sleep 9 & wait', 'sleep 1; exec nginx', 'nginx'])

@@ -1,7 +1,7 @@
 // Guesses from its command whether a simulated container would ignore its stop signal. Linux delivers a signal to PID 1
 // only if that has a handler, which `sleep` and a shell without a trap lack. Any other program is assumed to have one.
 
-import type { Container, Pod } from '../../kinds/index.js'
+import type { Container, PodSpec } from '../kinds/index.js'
 
 const idleProgram = /^(\S*\/)?(sleep|tail|cat)$/
 const shell = /^(\S*\/)?(a|ba|da)?sh$/
@@ -9,7 +9,10 @@ const commandFlag = /^-[a-z]*c[a-z]*$/
 /** A shell may replace itself with its last command, unless that is a loop or a builtin. */
 const lastingCommand = /^(done|wait)$/
 
-export function ignoresStopSignal({ spec }: Pod, { command = [], args = [] }: Container): boolean {
+export function ignoresStopSignal(
+  spec: Pick<PodSpec, 'shareProcessNamespace' | 'hostPID'>,
+  { command = [], args = [] }: Container
+): boolean {
   if (spec.shareProcessNamespace === true || spec.hostPID === true) return false
   const [program = '', ...rest] = [...command, ...args]
   if (!shell.test(program)) return idleProgram.test(program)
