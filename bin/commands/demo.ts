@@ -3,7 +3,13 @@
 import { text as readText } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Fault } from '../../lib/faults/index.js'
-import { Cluster, handleControlRequest, versionInEnvironment } from '../../lib/hosts/threads/index.js'
+import {
+  advanceClockInSteps,
+  type ClockParams,
+  Cluster,
+  handleControlRequest,
+  versionInEnvironment
+} from '../../lib/hosts/threads/index.js'
 import { latestVersion } from '../../lib/kubernetes/feature-gates/index.js'
 import { Client, type KubernetesObject } from '../../lib/testing/index.js'
 import { httpGet } from '../http-get.js'
@@ -21,13 +27,7 @@ const deployment = {
     template: {
       metadata: { labels },
       spec: {
-        containers: [{ name: 'nginx', image: 'nginx:1.27', ports: [{ containerPort: 80 }] }],
-        tolerations: ['not-ready', 'unreachable'].map(taint => ({
-          key: `node.kubernetes.io/${taint}`,
-          operator: 'Exists',
-          effect: 'NoExecute',
-          tolerationSeconds: 2
-        }))
+        containers: [{ name: 'nginx', image: 'nginx:1.27', ports: [{ containerPort: 80 }] }]
       }
     }
   }
@@ -38,7 +38,6 @@ const service = {
   metadata: { name: 'nginx' },
   spec: { type: 'NodePort', selector: labels, ports: [{ port: 80, targetPort: 80 }] }
 }
-const nodeGraceMs = 5_000
 const requestCount = 30
 
 const printLine = (text: string): void => write(`${text}\n`)
@@ -50,7 +49,6 @@ export async function demo(): Promise<void> {
   const { signal } = new Interruption()
   const cluster = await Cluster.start({
     kubernetesVersion: versionInEnvironment() ?? latestVersion,
-    nodeGraceMs,
     signal
   })
   // After Ctrl-C, pending requests fail with the cluster. Exit without reporting them.
@@ -106,10 +104,13 @@ async function runTour(cluster: Cluster, client: Client): Promise<void> {
   printLine(
     `  ${await countFailedRequests(nodePort)} of ${requestCount} requests fail: until it is NotReady, its pod still gets traffic`
   )
+  await advanceClock(cluster, 1, 'Kubernetes waits 50 s for the heartbeats of a node')
+  await timeStep(`${victim} is NotReady`, () => waitForNode(client, victim, false))
+  await advanceClock(cluster, 5, 'Its pods then wait 5 min for it to return')
   await timeStep('3 pods run on the other machines', () => waitForPodsToMove(client, victim))
   await timeStep('the web page still loads', () => fetchNginxPage(nodePort))
   await injectFault(cluster, { action: 'resume', targets: [victim] })
-  await timeStep(`${victim} is Ready again`, () => waitForNodeReady(client, victim))
+  await timeStep(`${victim} is Ready again`, () => waitForNode(client, victim, true))
   client.close()
 }
 
@@ -122,6 +123,12 @@ async function timeStep(description: string, body: () => Promise<void>): Promise
 async function injectFault(cluster: Cluster, params: Fault): Promise<void> {
   const { done } = (await handleControlRequest(cluster, { method: 'chaos', params })) as { done: string }
   printLine(`  ${done}`)
+}
+
+async function advanceClock(cluster: Cluster, minutes: number, reason: string): Promise<void> {
+  printLine(`  ${reason}, so the cluster's clock advances by ${minutes} min`)
+  const sendRequest = (params: ClockParams) => handleControlRequest(cluster, { method: 'clock', params })
+  await advanceClockInSteps(sendRequest, minutes * 60_000)
 }
 
 const status = (cluster: Cluster): Promise<{ leaders: Record<string, string> }> =>
@@ -182,7 +189,8 @@ const waitForPodsToMove = (client: Client, victim: string): Promise<void> =>
     return elsewhere.filter(pod => hasCondition(pod, 'Ready')).length >= 3
   })
 
-const waitForNodeReady = (client: Client, node: string): Promise<void> =>
-  eventually('the node', async () =>
-    hasCondition(await client.read({ apiVersion: 'v1', kind: 'Node', metadata: { name: node } }), 'Ready')
-  )
+const waitForNode = (client: Client, name: string, isReady: boolean): Promise<void> =>
+  eventually('the node', async () => {
+    const node = await client.read({ apiVersion: 'v1', kind: 'Node', metadata: { name } })
+    return hasCondition(node, 'Ready') === isReady
+  })

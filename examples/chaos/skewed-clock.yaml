@@ -5,15 +5,16 @@ answer: >-
   back makes the node unreachable for a while, because its timestamps are no longer later
   than the last one. So does a clock that runs too slowly, because its heartbeats become
   too infrequent.
-cluster: { nodes: 3, nodeGrace: 8s }
+cluster: { nodes: 3 }
 steps:
   - fault: { action: skew, targets: [worker-1], by: 1h }
   - fault: { action: drift, targets: [worker-2], rate: 0.1 }
   - fault: { action: skew, targets: [worker-3], by: -1h }
+  - clock: 1m
   - together:
       - name: the node that is an hour ahead stays Ready
         expect: { get: node/worker-1, condition: Ready }
-        for: 20s
+        for: 10s
       - name: the node with the slow clock is marked unreachable
         wait: { get: node/worker-2, condition: Ready=Unknown }
       - name: the node whose clock stepped back is marked unreachable

@@ -3,7 +3,7 @@ answer: >-
   No. The failed zone still counts and now has no pods, so a second pod in any other zone
   would violate maxSkew. The new pod stays Pending until the zone recovers, even though
   two nodes have room. Setting nodeTaintsPolicy: Honor would let it run.
-cluster: { nodes: 3, zones: [a, b, c], nodeGrace: 8s }
+cluster: { nodes: 3, zones: [a, b, c] }
 manifests:
   - apiVersion: apps/v1
     kind: Deployment
@@ -15,8 +15,6 @@ manifests:
         metadata: { labels: { app: web } }
         spec:
           containers: [{ name: web, image: nginx }]
-          tolerations:
-            - { key: node.kubernetes.io/unreachable, effect: NoExecute, operator: Exists, tolerationSeconds: 1 }
           topologySpreadConstraints:
             - maxSkew: 1
               topologyKey: topology.kubernetes.io/zone
@@ -24,6 +22,7 @@ manifests:
               labelSelector: { matchLabels: { app: web } }
 steps:
   - fault: { action: cut, targets: [zone/b] }
+  - clock: 6m
   - name: the pod in zone b gets an unschedulable replacement
     wait: { get: pods, selector: app=web, condition: PodScheduled=False, count: 1 }
   - name: the replacement stays Pending

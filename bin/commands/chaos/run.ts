@@ -39,7 +39,7 @@ export interface ChaosRunOptions extends CommonOptions {
 }
 
 /** A temporary cluster has two of each control plane component, so that one can take over. */
-const temporaryClusterConfig = { nodeGraceMs: 5_000, apiservers: 2, controllerManagers: 2, schedulers: 2 }
+const temporaryClusterConfig = { apiservers: 2, controllerManagers: 2, schedulers: 2 }
 
 export async function chaosRun(options: ChaosRunOptions): Promise<void> {
   const { for: forMs, faults, check: isChecked = true, seed = Math.floor(Math.random() * 2 ** 32) } = options

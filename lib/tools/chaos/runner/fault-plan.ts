@@ -55,10 +55,7 @@ export const liveFaultKinds: readonly string[] = [
 const meanGapMs = 900 // The average time between two faults.
 const activeMax = 3
 const restartGraceMs = 1_000 // A killed target is not targeted again for this long.
-/**
- * In the temporary cluster of a chaos run, a long fault outlasts the node grace period plus the pods' toleration, and
- * so causes evictions. It can also outlast a leader's lease, which causes a leader change.
- */
+/** A long fault can outlast a leader's lease, which causes a leader change, but not a node's default grace period. */
 const durationMs = { min: 200, mean: 6_000, max: 24_000 }
 const clockJumpRangeMs = { min: 500, max: 20_000 }
 const clockDriftFactors = [0.2, 0.5, 2, 4]

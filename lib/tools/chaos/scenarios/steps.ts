@@ -1,7 +1,7 @@
 // Builds the steps of each standard scenario, as an experiment file has them. The application recovers between any two
 // failures, and its time limits follow from its own probes, grace periods and startup time.
 
-import { hookMs } from '../../../kubernetes/container-environment/index.js'
+import { hookMs, ignoresStopSignal } from '../../../kubernetes/container-environment/index.js'
 import type { Service } from '../../../kubernetes/kinds/index.js'
 import { isSelectedBy, objectName } from '../diagnosis/index.js'
 import { durationMsMax, evictionMs, isWebhookConfiguration } from '../experiment/index.js'
@@ -34,6 +34,8 @@ const dnsOutageMsMax = 60_000
 /** This covers the first three crash back-offs for real programs, and the first two for stand-ins. */
 const recoveryMsMin = { 'stand-in': 45_000, runc: 120_000 }
 const simulatedStopMs = 5_000
+/** Kubernetes notices a lost node no sooner: its grace period of 50 s counts from a heartbeat of up to 10 s ago. */
+export const nodeDetectionMsMin = 40_000
 const blockedDrainMs = 10_000
 /** A workload's status is stale right after a fault. */
 const statusLag = { wait: '2s' }
@@ -59,13 +61,19 @@ const recoveryMs = ({ runtime, startupMs }: StepContext): number => recoveryMsMi
 const backOffMs = ({ host, manifests }: StepContext): number =>
   host === 'simulator' && manifests.some(isWebhookConfiguration) ? 1_000_000 : 0
 
-/** The time to replace the pods one after another. A simulated container stops soon after its hook. */
+/**
+ * The time to replace the pods one after another. A simulated container stops soon after its hook, unless it ignores
+ * SIGTERM.
+ */
 function replacementMs({ startupMs, host }: StepContext, workload: Workload, pods: number): number {
-  const graceMs = 1_000 * (templateOf(workload).spec?.terminationGracePeriodSeconds ?? 30)
+  const { spec } = templateOf(workload)
+  const graceMs = 1_000 * (spec?.terminationGracePeriodSeconds ?? 30)
+  const lingers = containersOf(workload).some(container => ignoresStopSignal(spec ?? {}, container))
   const hooksMs = containersOf(workload)
     .flatMap(({ lifecycle }) => lifecycle?.preStop ?? [])
     .map(hookMs)
-  const stopMs = host === 'simulator' ? Math.min(graceMs, Math.max(0, ...hooksMs)) + simulatedStopMs : graceMs
+  const simulatedMs = lingers ? graceMs : Math.min(graceMs, Math.max(0, ...hooksMs))
+  const stopMs = host === 'simulator' ? simulatedMs + simulatedStopMs : graceMs
   return pods * (startupMs + stopMs + 1_000 * (workload.spec.minReadySeconds ?? 0))
 }
 
@@ -251,9 +259,19 @@ export function drainNodes(context: StepContext, isUpgrade = false): object[] {
 
 export const powerLoss = { action: 'kill', power: true, stayDown: true }
 
+/**
+ * On threads, the probes see the start and the end of the wait, and the cluster's clock skips the rest. Real programs
+ * and the clients of a data workload would not follow it.
+ */
+function awaitDetection({ host, runtime, workload }: StepContext, nodes: object): object[] {
+  const maySkip = host === 'threads' && runtime !== 'runc' && workload === undefined
+  const skip = [statusLag, { clock: seconds(nodeDetectionMsMin) }]
+  return [...(maySkip ? skip : []), { wait: { ...nodes, condition: 'Ready=Unknown' }, within: '90s' }]
+}
+
 const lose = (context: StepContext, fault: object, id: string, nodes: object): object[] => [
   { fault: { ...fault, id } },
-  { wait: { ...nodes, condition: 'Ready=Unknown' }, within: '90s' },
+  ...awaitDetection(context, nodes),
   ...holdFault(context),
   heal(id),
   { wait: { ...nodes, condition: 'Ready' } },
@@ -291,11 +309,7 @@ export function loseNodeForGood(context: StepContext): object[] {
   if (context.probes.length === 0 && context.workloads.every(({ kind }) => kind === 'DaemonSet' || kind === 'Pod'))
     return []
   const fault = { ...powerLoss, targets: [lostNode] }
-  const skip = [
-    { wait: { get: 'nodes', condition: 'Ready=Unknown', atLeast: 1 } },
-    statusLag,
-    { clock: seconds(evictionMs) }
-  ]
+  const skip = [...awaitDetection(context, { get: 'nodes', atLeast: 1 }), statusLag, { clock: seconds(evictionMs) }]
   return [
     { fault },
     ...(host === 'simulator' ? [{ wait: seconds(evictionMs) }] : skip),

@@ -6,11 +6,11 @@ import { objectName } from '../diagnosis/index.js'
 import { type Application, imagesOf, isJob, objectsOf, type ScenarioSettings, type Workload } from './application.js'
 import { type Scenario, scenarios } from './catalogue.js'
 import { possiblePrimaries, primariesMax } from './failover-steps.js'
-import { nodeGraceSeconds } from './setup/cluster-plan.js'
 import {
   dnsOutageMs,
   failoverMs,
   livenessMs,
+  nodeDetectionMsMin,
   nodeLossMs,
   rolloutObstacleOf,
   scalableWorkloads,
@@ -83,9 +83,9 @@ export function untestedWarnings(
   const about = (names: readonly string[], text: (list: string) => string, namesMax = listedNamesMax): string | false =>
     names.length > 0 && text(firstNames(names, namesMax))
   const images = settings.runtime === 'runc' ? [] : imagesOf(workloads)
-  const hasShortGrace = settings.host === 'threads' && ran('node-dies', 'partition')
+  const hasLostNodes = settings.host === 'threads' && ran('node-dies', 'partition')
   const returnedEarly = [
-    ...(hasShortGrace && 1_000 * nodeGraceSeconds + nodeLossMs(settings) < livenessMs(workloads) ? ['Nodes'] : []),
+    ...(hasLostNodes && nodeDetectionMsMin + nodeLossMs(settings) < livenessMs(workloads) ? ['Nodes'] : []),
     ...(ran('dns-down') && dnsOutageMs(workloads, settings) < livenessMs(workloads) ? ['DNS'] : [])
   ]
   const warnings = [
@@ -112,7 +112,7 @@ export function untestedWarnings(
     ran('replica-lag', 'pod-pauses') &&
       possiblePrimaries({ workloads, primaryServices }).length > primariesMax &&
       `Only ${primariesMax} pods were tried as the primary. To choose the primary, write the scenarios out with --save and use podFrom in them.`,
-    hasShortGrace && describeNodeLoss(settings),
+    hasLostNodes && describeNodeLoss(settings),
     about(
       returnedEarly,
       list =>
@@ -130,5 +130,5 @@ export function untestedWarnings(
 function describeNodeLoss(settings: ScenarioSettings): string {
   const awaitsFailover = settings.workload !== undefined && settings.faultMs === undefined
   const extension = awaitsFailover ? `, or up to ${seconds(failoverMs)} after that to await a failover` : ''
-  return `A lost node was noticed after ${nodeGraceSeconds}s and returned ${seconds(nodeLossMs(settings))} later (--for)${extension}. By default, Kubernetes notices it after 50s, and replaces its pods five minutes later.`
+  return `A lost node returned ${seconds(nodeLossMs(settings))} after Kubernetes had noticed its loss (--for)${extension}. Its pods are replaced only after five minutes.`
 }

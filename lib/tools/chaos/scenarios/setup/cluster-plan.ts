@@ -34,8 +34,6 @@ export interface ClusterPlan {
   readonly needsGarbageCollector: boolean
 }
 
-/** Kubernetes waits 50 s. The scenarios lose each node in turn, which on threads would then take several minutes. */
-export const nodeGraceSeconds = 6
 const zonesDefault = 3
 const automaticNodesMax = { threads: 7, simulator: 36 }
 /** This leaves room for a second replica, a rollout and a drained node. */
@@ -117,7 +115,8 @@ function latestListenMs(workload: Workload): number {
     )
     .map(
       ({ initialDelaySeconds = 0, periodSeconds, failureThreshold }) =>
-        initialDelaySeconds + (periodSeconds || 10) * ((failureThreshold || 3) - 1)
+        // A probe's first tick can come up to a second before the end of its delay.
+        Math.max(0, initialDelaySeconds - 1) + (periodSeconds || 10) * ((failureThreshold || 3) - 1)
     )
   return Math.min(listenAfterMsDefault, ...limits.filter(seconds => seconds >= 0).map(seconds => 1_000 * seconds))
 }
@@ -155,7 +154,6 @@ export const nodeNamesOf = ({ nodes }: ClusterPlan): string[] =>
 export function clusterFields(plan: ClusterPlan, { host, runtime, defaultStorageClass }: ScenarioSettings) {
   const { nodes, zones, pools, topologyKeys, capacity, listenAfterMs } = plan
   const onThreads = {
-    nodeGrace: `${nodeGraceSeconds}s`,
     ...(runtime === 'runc' ? { runtime } : { unknownImages: 'simulate' }),
     ...(defaultStorageClass !== undefined && { defaultStorageClass })
   }
