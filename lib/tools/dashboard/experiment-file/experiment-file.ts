@@ -110,7 +110,6 @@ const describeUse = (file: string, names: readonly string[]): string[] => [
 ]
 
 function clusterOf({ replicas = replicasDefault }: Pick<PlaygroundLink, 'replicas'>): object {
-  const { nodeGraceMs, ...options } = playgroundClusterConfig
   const chosen = Object.entries(replicas).filter(([key, count]) => count !== replicasDefault[key as keyof Replicas])
-  return { ...options, nodeGrace: formatExactDuration(nodeGraceMs), ...Object.fromEntries(chosen) }
+  return { ...playgroundClusterConfig, ...Object.fromEntries(chosen) }
 }

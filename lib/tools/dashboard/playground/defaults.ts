@@ -8,11 +8,8 @@ export type Replicas = Readonly<Record<'apiservers' | 'controllerManagers' | 'sc
 export const replicasDefault: Replicas = { apiservers: 1, controllerManagers: 1, schedulers: 1 }
 export const replicasMax = 3
 
-/**
- * The options for the cluster's topology. The node grace period is short, so that users can see a node failure being
- * detected.
- */
-export const playgroundClusterConfig = { runtime: 'simulated', unknownImages: 'simulate', nodeGraceMs: 4_000 } as const
+/** The options for the cluster's topology. */
+export const playgroundClusterConfig = { runtime: 'simulated', unknownImages: 'simulate' } as const
 
 /** The file of the site that holds the run of `kabuki playground EXPERIMENT`. */
 export const servedRunFile = 'experiment.json'

@@ -17,9 +17,9 @@ const defaultSpeed = 0.05
 const slowMotionSpeedMax = 0.25 // Above this speed, the user is not watching details, so elections are not slowed down.
 const lingerUs = 1500 // How long the new leader is shown before playback speeds up again.
 const electionUsMax = 100_000
-/** The speed while the members wait for a silent leader to time out, which takes a few tenths of a second. */
-const leaderTimeoutSpeed = 0.1
-const leaderTimeoutUsMax = 1_000_000
+/** The speed while the members wait for a silent leader to time out, which takes one or two seconds. */
+const leaderTimeoutSpeed = 0.5
+const leaderTimeoutUsMax = 3_000_000
 /** The speed while the standbys of a scheduler or controller manager wait for their dead leader's Lease to expire. */
 const leaseExpirySpeed = 1
 const leaseExpiryUsMax = 20_000_000
@@ -78,7 +78,7 @@ export class SpeedController {
     }
   }
 
-  /** If the action kills the store's leader, slows down so that the user can see the next election. */
+  /** If the action kills the store's leader, hurries to the next election, and slows down for that. */
   handleAction(atUs: number, action: Action): void {
     if (action.action === 'kill' || action.action === 'pause') this.#hurryLeaseExpiry(atUs, action.targets[0] ?? '')
     if (this.speed === 0 || this.speed > slowMotionSpeedMax || this.#leader === '') return
@@ -86,10 +86,9 @@ export class SpeedController {
     if (action.action !== 'kill' || !names.includes(action.targets[0] ?? '')) return
     this.#speedBeforeElection = this.#isShowingStartup ? defaultSpeed : (this.#nextChange?.speed ?? this.speed)
     this.#isShowingStartup = false
-    this.#awaitsTimeout = action.power === true
+    this.#awaitsTimeout = true
     this.#nextChange = { atUs: atUs + leaderTimeoutUsMax, speed: this.#speedBeforeElection }
-    if (this.#awaitsTimeout) this.speed = leaderTimeoutSpeed
-    else this.#slowForElection(atUs)
+    this.speed = leaderTimeoutSpeed
   }
 
   #hurryLeaseExpiry(atUs: number, target: string): void {

@@ -50,6 +50,7 @@ export { describeMessage, type MessageTopic, topicOf, topics } from './messages/
 export { messageLabelsOf } from './messages/message-labels.js'
 export { findCreatingRequest } from './messages/message-revision-links.js'
 export { lastBurstOf, type MessageHighlight, messagesOfStep, messagesOfSteps } from './messages/step-messages.js'
+export { nodeWaitAt } from './node-waits.js'
 export { type ContainerView, containersOf, describeShellExit, parseErrorMessage } from './objects/containers.js'
 export { diffObjects } from './objects/differences.js'
 export { type LogLine, LogLines, logLinesMax } from './objects/log-lines.js'

@@ -17,6 +17,7 @@ import { ProblemList, QuorumBanner, useProblems } from './problems.js'
 import { Timeline } from './timeline.js'
 import { viewsOf } from './views/index.js'
 import { VerdictBanner } from './violation-banner.js'
+import { WaitBanner } from './wait-banner.js'
 
 export function App({
   dashboard,
@@ -39,6 +40,7 @@ export function App({
     <>
       <Header dashboard={dashboard} openFile={openFile} />
       <ExperimentBanner dashboard={dashboard} />
+      {dashboard.source.controlPlane !== undefined && <WaitBanner dashboard={dashboard} />}
       {dashboard.source.isSystem === true ? (
         <VerdictBanner dashboard={dashboard} />
       ) : (

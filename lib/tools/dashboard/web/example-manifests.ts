@@ -18,10 +18,6 @@ spec:
       containers:
         - name: web
           image: nginx
-      # Replace a pod 30 seconds after its node is lost. The default is five minutes.
-      tolerations:
-        - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
-        - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30 }
 `
   },
   {

@@ -17,7 +17,7 @@ function recordTrace(): string {
   playground.perform({ action: 'apply', text: webManifest })
   playground.run(2 * second)
   playground.perform({ action: 'kill', targets: ['worker-1'], stayDown: true })
-  playground.run(9 * second)
+  playground.run(62 * second)
   const lines = records.filter(({ what }) => what !== 'detail').map(formatTraceLine)
   return lines.join('').replaceAll('its Lease was', markup)
 }

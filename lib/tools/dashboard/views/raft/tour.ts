@@ -64,7 +64,7 @@ interface Chapter extends Pick<TourStop, 'text' | 'highlighted' | 'skipToUs' | '
 const chapterOrder = [undefined, 'silence', 'again', 'split', 'chance', 'return'] as const
 /** The cluster has finished its startup writes after this time. */
 const startupUs = 120_000
-/** The tour first pauses two heartbeats after startup. The prerecorded opening extends slightly beyond this time. */
+/** The tour first pauses a few heartbeats after startup. The prerecorded opening extends slightly beyond this time. */
 export const firstStopUs = 450_000
 /**
  * This long after the power cut, all of the old leader's messages have arrived and no election timer has expired yet.
@@ -76,7 +76,7 @@ const settledUs = 2_500
  * If the event that a chapter waits for does not happen within this time, the user has done something else, and the
  * tour ends.
  */
-const chapterTimeoutUs = 3_000_000
+const chapterTimeoutUs = 8_000_000
 
 export function tourAt(
   history: ClusterHistory,

@@ -365,20 +365,20 @@ t.test('the event feed of a simulated cluster reports an election, a Deployment 
     { atUs: 2 * second, deed: { action: 'apply', text: webManifest } },
     { atUs: 5 * second, deed: { action: 'kill', targets: ['control-0'], power: true } },
     { atUs: 25 * second, deed: { action: 'kill', targets: ['worker-1'], stayDown: true } },
-    { atUs: 35 * second, deed: { action: 'resume', targets: ['worker-1'] } }
+    { atUs: 90 * second, deed: { action: 'resume', targets: ['worker-1'] } }
   ]
-  new Playground({ cast: playgroundActors, seed: 7, script, record }).run(45 * second)
+  new Playground({ cast: playgroundActors, seed: 7, script, record }).run(100 * second)
   const texts = story.sentences().map(({ text, after }) => `${text} ${after}`)
   const expected = [
     /^3 stores start/,
     /store becomes leader in term 1/,
     /^You apply objects/,
     /^Deployment web requests 4 pods/,
-    /^web has all 4 pods ready [\d.]+ ms after it was created/,
+    /^web has all 4 pods ready [\d.]+ m?s after it was created/,
     /^You cut the power of control-0/,
-    // The term may be above 2, because the vote can split.
-    /becomes leader in term [2-9] .* s after its predecessor died/,
     /^control-0 .*again .* after it died/,
+    // The term may be above 2, because the vote can split.
+    /becomes leader in term [2-9] .* m?s after its predecessor died/,
     /^The store accepts writes again/,
     /^You kill worker-1/,
     /^worker-1 is NotReady .* after it died/,

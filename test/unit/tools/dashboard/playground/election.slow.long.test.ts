@@ -113,14 +113,14 @@ for (const seed of seeds)
   })
 
 const powerLoss = { atUs: 450 * ms, deed: { action: 'kill', targets: ['control-0'], power: true, stayDown: true } }
-const baseline = play([powerLoss], 1200 * ms)
+const baseline = play([powerLoss], 2600 * ms)
 
 t.test('a heartbeat resets the election timer, and a member campaigns when its timer expires', async t => {
   const { history } = baseline
   const timerOf = (address, us) => ringAt(history, us).members.find(member => member.address === address).timer
-  const heartbeat = raftMessages(history, /^heartbeat /, 400 * ms).find(({ to }) => to === c1)
+  const heartbeat = raftMessages(history, /^heartbeat /, 300 * ms).find(({ to }) => to === c1)
   const remainingFraction = us => (timerOf(c1, us).untilUs - us) / (timerOf(c1, us).untilUs - timerOf(c1, us).sinceUs)
-  t.ok(remainingFraction(heartbeat.atUs - 1) < 0.75)
+  t.ok(timerOf(c1, heartbeat.atUs).untilUs > timerOf(c1, heartbeat.atUs - 1).untilUs, 'the timer starts again')
   t.ok(remainingFraction(heartbeat.atUs) > 0.88, 'the timer is full, except for the elapsed part of a tick')
   t.equal(timerOf(c0, heartbeat.atUs), undefined, 'a leader has no election timer')
   const [first] = raftMessages(history, /^preVote /, powerLoss.atUs)
@@ -130,7 +130,7 @@ t.test('a heartbeat resets the election timer, and a member campaigns when its t
 
 t.test('an election can be stepped through in both directions, with an explanation for each step', async t => {
   const { history } = baseline
-  const span = [history, 400 * ms, 1100 * ms]
+  const span = [history, 300 * ms, 2500 * ms]
   const steps = stepsIn(...span, 'message')
   t.strictSame(stepsIn(...span, 'message', -1).reverse(), steps)
   t.strictSame(
@@ -146,7 +146,7 @@ t.test('an election can be stepped through in both directions, with an explanati
     /heartbeat.*goes down.*expires with no message from control-0.*would vote.*starts term 2.*votes for.*2 of 3 votes.*commits it/s
   t.match(textIn(...span, 'message'), story)
   t.match(
-    ringAt(history, 1100 * ms).headline,
+    ringAt(history, 2500 * ms).headline,
     /is the leader of term 2: control-0 went silent, its own timer expired, and control-\d voted for it/
   )
 })
@@ -158,7 +158,7 @@ t.test('dropping a vote leaves the term without a leader, and the link replays t
   const { playground, history } = play([powerLoss], atUs)
   t.hasStrict(playground.perform(dropAction).value, { ok: true })
   t.match(playground.perform(dropAction).value, { ok: false, text: /not in flight/ })
-  playground.run(1500 * ms)
+  playground.run(5000 * ms)
   t.hasStrict(history.message(vote.id), { isLost: true, text: vote.text })
   t.strictSame(termsWithLeader(baseline.history), [1, 2])
   t.strictSame(termsWithLeader(history), [1, 3])
@@ -167,11 +167,11 @@ t.test('dropping a vote leaves the term without a leader, and the link replays t
     { state: 'lost' }
   )
   t.match(
-    textIn(history, atUs, 1500 * ms, 'election'),
+    textIn(history, atUs, 5000 * ms, 'election'),
     /You drop “yes, you have my vote”.*No leader was elected.*leader of term 3/s
   )
   const { deeds } = readLink(formatLink({ seed: 7, deeds: playground.performedActions }))
-  t.equal(play(deeds, 1500 * ms).playground.hash, playground.hash)
+  t.equal(play(deeds, 5000 * ms).playground.hash, playground.hash)
 })
 
 t.test('only a running follower can be forced to time out, and a healthy leader stays leader', async t => {
@@ -202,9 +202,9 @@ t.test('only a running follower can be forced to time out, and a healthy leader 
   t.match(playground.perform({ action: 'timeout', targets: [c2] }).value, { ok: false, text: /is paused/ })
 })
 
-/** Control-1 misses entries, the leader loses power, and control-2 then asks for pre-votes. */
+/** Control-1 misses entries of the start, the leader loses power, and control-2 then asks for pre-votes. */
 const behindScript = [
-  { atUs: 500 * ms, deed: { action: 'cut', targets: ['control-0', 'control-1'] } },
+  { atUs: 50 * ms, deed: { action: 'cut', targets: ['control-0', 'control-1'] } },
   { ...powerLoss, atUs: 600 * ms },
   { atUs: 650 * ms, deed: { action: 'timeout', targets: [c2] } }
 ]

@@ -188,7 +188,7 @@ t.test('the saved file tells the same story, also with other seeds', async t => 
       fault('resume', 'worker-1'),
       { action: 'heal', all: true }
     ],
-    15
+    35
   )
   t.strictSame(omissions, [])
   const expected = storyOf(history.causes.at())

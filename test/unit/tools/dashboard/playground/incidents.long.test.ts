@@ -57,7 +57,7 @@ t.test('the menu opens an incident at its symptom, with its faults to leave out 
 t.test('acting in the past forks the run, a link holds both, and a new fork replaces the other', options, async t => {
   const { page, errors, url } = await openPage(t)
   const sentence = text => page.getByRole('region', { name: 'What happened' }).getByRole('button', { name: text })
-  await page.goto(`${url}#seed=7&deeds=1000:cut:worker-1,9000:kill:worker-2&at=12000&view=objects`)
+  await page.goto(`${url}#seed=7&deeds=1000:cut:worker-1,9000:kill:worker-2&at=62000&view=objects`)
   await awaitLink(page, /span=/)
   await sentence(/^1\.000 s\s*You/).click()
   await button(page, 'Heal all').click()
@@ -65,7 +65,7 @@ t.test('acting in the past forks the run, a link holds both, and a new fork repl
   await page.getByText(/^Nothing important differs up to 1\.000 s/).waitFor()
   await button(page, '10×').click()
   await page.getByText(/only in the original: .*worker-1/).waitFor()
-  await page.waitForFunction(() => Number(/other-until=([\d.]+)/.exec(location.hash)?.[1]) > 13_000)
+  await page.waitForFunction(() => Number(/other-until=([\d.]+)/.exec(location.hash)?.[1]) > 63_000)
   await button(page, /^Original/).click()
   await awaitLink(
     page,

@@ -28,10 +28,10 @@ t.test('a run with several faults in Chromium', { ...unlessChromium, timeout: 3 
   })
   const page = await (await browser.newContext({ viewport: { width: 1440, height: 900 } })).newPage()
   page.setDefaultTimeout(timeout)
-  const link = formatLink({ seed: 7, deeds, at: { atUs: 14e6 }, view: 'messages' })
+  const link = formatLink({ seed: 7, deeds, at: { atUs: 64e6 }, view: 'messages' })
   await page.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/#${link}`)
   const moment = page.getByLabel('Displayed time')
-  await moment.getByText('14.000 s').waitFor()
+  await moment.getByText('64.000 s').waitFor()
 
   await t.test('is saved as an experiment, with a notice of what the file lacks', async t => {
     const download = page.waitForEvent('download')
@@ -57,7 +57,7 @@ t.test('a run with several faults in Chromium', { ...unlessChromium, timeout: 3 
 
   await t.test('moves to the chain of a question', async () => {
     await page.locator('.story li', { hasText: 'NotReady' }).getByRole('button', { name: 'Why', exact: true }).click()
-    await moment.getByText(/^[78]\.\d+ s$/).waitFor()
+    await moment.getByText(/^5\d\.\d+ s$/).waitFor()
   })
 
   await t.test('does not colour a successful scheduling', async t => {

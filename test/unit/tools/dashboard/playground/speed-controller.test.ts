@@ -1,4 +1,4 @@
-// Tests the playground's speed while a scheduler or controller manager is replaced.
+// Tests the playground's speed while a leader is replaced.
 
 import t from 'tap'
 import { SpeedController } from '../../../../../lib/tools/dashboard/playground/speed-controller.js'
@@ -45,4 +45,15 @@ t.test('slow motion changes to real time until a dead leader’s Lease has a new
     })
     t.strictSame(speeds, expected)
   }
+})
+
+t.test('slow motion hurries through the timeout of a killed store leader, and slows down for the election', async t => {
+  const controller = new SpeedController(false)
+  controller.setUserSpeed(0.05)
+  controller.handleRecord({ what: 'note', atUs: 0, address: 'a/store', event: 'became leader', fields: {} })
+  kill('a/store')(controller, 0)
+  controller.advanceTo(1_900_000)
+  t.equal(controller.speed, 0.5)
+  controller.handleRecord({ what: 'actor', atUs: 1_900_000, state: 'running', facts: { leader: '' } })
+  t.equal(controller.speed, 0.002)
 })

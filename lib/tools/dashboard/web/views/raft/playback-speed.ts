@@ -1,4 +1,4 @@
-// Controls the speed of time in the Raft view. A message takes under a millisecond and a timeout takes hundreds, so
+// Controls the speed of time in the Raft view. A message takes under a millisecond and a timeout over a second, so
 // time runs slowly while a message is in flight and faster in between.
 
 import type { ClusterHistory } from '../../../../../observability/history/cluster/index.js'
@@ -9,7 +9,7 @@ import type { TimeDriver } from '../../dashboard-state.js'
 type StopTime = (us: number) => number | undefined
 
 /** Cluster microseconds per real millisecond while no message is in flight. */
-const idleUsPerMs = 110
+const idleUsPerMs = 300
 /** How long each kind of message stays on screen. Messages with longer labels stay longer, so that they can be read. */
 const flightMs: Readonly<Record<RingMessage['kind'], number>> = {
   ask: 1900,
