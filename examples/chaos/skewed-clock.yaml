@@ -10,11 +10,11 @@ steps:
   - fault: { action: skew, targets: [worker-1], by: 1h }
   - fault: { action: drift, targets: [worker-2], rate: 0.1 }
   - fault: { action: skew, targets: [worker-3], by: -1h }
-  - clock: 1m
+  - clock: 40s
   - together:
       - name: the node that is an hour ahead stays Ready
         expect: { get: node/worker-1, condition: Ready }
-        for: 10s
+        for: 25s
       - name: the node with the slow clock is marked unreachable
         wait: { get: node/worker-2, condition: Ready=Unknown }
       - name: the node whose clock stepped back is marked unreachable

@@ -151,7 +151,10 @@ export function assembleKubelet(
     runtime: runtimes.defaultRuntime,
     runtimeHealth,
     isRebooted: podHost.isRebooted,
-    ...resolveNodeIntervals(options, runtimes.defaultRuntime.capabilities.programs ? undefined : podHost.timing.sharedStatusCheckMs),
+    ...resolveNodeIntervals(
+      options,
+      runtimes.defaultRuntime.capabilities.programs ? undefined : podHost.timing.sharedStatusCheckMs
+    ),
     ...(plugins && { plugins: () => plugins.status }),
     onRegistered: () => {
       // Static pods start after the node has registered. An invalid manifest is reported in a single Event, which the

@@ -80,11 +80,15 @@ export const nodeIntervalsDefault: NodeIntervals = {
 }
 
 /** `sharedStatusCheckMs` is undefined unless the node is simulated. */
-export const resolveNodeIntervals = (overrides: Partial<NodeIntervals>, sharedStatusCheckMs: number | undefined): NodeIntervals => ({
+export const resolveNodeIntervals = (
+  overrides: Partial<NodeIntervals>,
+  sharedStatusCheckMs: number | undefined
+): NodeIntervals => ({
   leaseRenewMs: overrides.leaseRenewMs ?? nodeIntervalsDefault.leaseRenewMs,
   statusCheckMs:
     overrides.statusCheckMs ??
-    (overrides.togetherAtMs === undefined ? undefined : sharedStatusCheckMs) ?? nodeIntervalsDefault.statusCheckMs,
+    (overrides.togetherAtMs === undefined ? undefined : sharedStatusCheckMs) ??
+    nodeIntervalsDefault.statusCheckMs,
   statusReportMs: overrides.statusReportMs ?? nodeIntervalsDefault.statusReportMs,
   ...(overrides.togetherAtMs !== undefined && { togetherAtMs: overrides.togetherAtMs })
 })
