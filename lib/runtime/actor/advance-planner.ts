@@ -14,7 +14,7 @@ export interface Step {
 }
 
 /** A cluster at a moment when no actor has work. */
-export interface IdleCluster {
+interface IdleCluster {
   readonly clusterMs: number
   /** The time on the monotonic clock of `threads`. */
   readonly monotonicMs: number

@@ -33,7 +33,6 @@ export type { ActorMeter, MeteredMessage } from './actor-meter.js'
 export {
   type AdvancePlan,
   type FaultSummary,
-  type IdleCluster,
   isRoutineResource,
   jumpMsMax,
   nextStep,
