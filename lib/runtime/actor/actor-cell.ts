@@ -32,7 +32,6 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
   readonly effects: Effect[] = []
   readonly waits: Waits
   clocks: Clocks // The clocks that the actor reads.
-  clocksAgree = true
   facts: ActorFacts = {}
   request: Envelope | undefined // The message that the current turn is handling.
   attribution: Attribution = unattributed // Why the code that is running now was started.

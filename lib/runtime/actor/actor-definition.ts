@@ -165,7 +165,6 @@ export interface Context<P, T extends string = never> {
    * backwards.
    */
   readonly clusterMs: number
-  readonly clocksAgree: boolean // False while any machine has a clock fault.
   random(): number // Each incarnation has a seeded generator, so the same seed reproduces the same run.
   tell<Q, K extends AskName<Q>>(to: Ref<Q>, type: K, ...body: MessageBody<Q, K>): void
   timer(name: T, clock: Clock, delayMs: number): void // Sets a timer, replacing any timer with the same name.

@@ -54,9 +54,7 @@ class CellContext {
   get clusterMs(): number {
     return this.#cell.clocks.clusterMs()
   }
-  get clocksAgree(): boolean {
-    return this.#cell.clocksAgree
-  }
+
   get attribution(): Attribution {
     return this.#cell.attribution
   }

@@ -120,7 +120,6 @@ export class MachineClocks {
    * gained.
    */
   readonly #clocks = new Map<string, MachineClock>()
-  #clocksAgree = true
 
   constructor(host: Clocks, actors: ReadonlyMap<string, ActorEntry>, wakeups: WakeupQueue) {
     this.#host = host
@@ -137,7 +136,6 @@ export class MachineClocks {
   attach(cell: Cell): void {
     cell.clocks = clocksSeenBy(cell, this.#host)
     if (this.#clocks.size === 0) return
-    cell.clocksAgree = this.#clocksAgree
     const clock = this.#clocks.get(machineOf(cell.address))
     if (clock !== undefined) cell.setClocks(clocksSeenBy(cell, clock), clock.rate, 0)
   }
@@ -167,7 +165,6 @@ export class MachineClocks {
 
   /** Applies new settings. Call this between turns. The host must then check again when the next timers are due. */
   set(settings: ClockSettings): void {
-    this.#clocksAgree = Object.keys(settings).length === 0
     for (const machine of Object.keys(settings))
       if (!this.#clocks.has(machine)) this.#clocks.set(machine, new MachineClock(this.#host))
     const jumpsMs = new Map(
@@ -175,7 +172,6 @@ export class MachineClocks {
     )
     for (const entry of this.#actors.values()) {
       const { cell } = entry
-      cell.clocksAgree = this.#clocksAgree
       const clock = this.#clocks.get(machineOf(cell.address))
       if (clock === undefined) continue
       cell.setClocks(clocksSeenBy(cell, clock), clock.rate, jumpsMs.get(clock) ?? 0)
