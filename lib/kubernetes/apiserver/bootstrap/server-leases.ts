@@ -40,7 +40,7 @@ export class ServerLeases {
   readonly #replicas: readonly string[] | undefined
   /** Since when the store has responded to every renewal. */
   #respondingSinceMs: number | undefined
-  /** How late the last wait ended. If this clock jumped or was advanced, the other servers had no time to renew. */
+  /** How late the last wait ended. If this clock jumped, the other servers had no time to renew. */
   #excusedMs = 0
 
   /**
