@@ -118,6 +118,7 @@ t.test('a Job names why each of its pods failed, and not their later deletion', 
   const metadata = { labels: { app: 'job' }, annotations: { 'kabuki.dev/run-seconds': 'never' }, finalizers }
   const podSpec = {
     restartPolicy: 'Never',
+    terminationGracePeriodSeconds: 1,
     containers: [{ name: 'main', image: 'busybox', command: ['sleep', 'inf'] }]
   }
   const spec = { backoffLimit: 1, template: { metadata, spec: podSpec } }
