@@ -3,9 +3,9 @@
 // The wait doubles from 0.8 s to 30 s, and is extended by up to 100%. It starts over only after two minutes without a
 // failure, so a success in between does not shorten it. `settled()` and `clock advance` pass it.
 //
-// A single API server that is down refuses connections, which client-go treats as a failure. Several stand behind a load
-// balancer, which accepts a connection and then closes it. client-go repeats such a read ten times, a second apart, and
-// does not count such a watch as failed.
+// A single API server that is down refuses connections, which client-go treats as a failure. Several stand behind a
+// load balancer, which accepts a connection and then closes it. client-go repeats such a read ten times, a second
+// apart, and does not count such a watch as failed.
 
 import { type Flow, sleep, sleepBeforeRetry } from '../../runtime/actor/index.js'
 import type { ApiClient, ClientContext } from './api-client.js'

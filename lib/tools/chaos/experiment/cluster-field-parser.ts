@@ -34,7 +34,8 @@ export function readCluster(fields: ConfigReader): ExperimentClusterConfig {
   if (config.zones?.every(zone => isText(zone) && /^[a-z0-9]([\w.-]{0,61}[a-z0-9])?$/i.test(zone)) === false)
     fields.fault('zones', 'must be names of letters and digits')
   if (Number(config.stores) % 2 === 0) fields.fault('stores', 'must be an odd number')
-  const timingError = storeTimingError(config)
+  // An invalid name of a timing has been reported above, and has no values.
+  const timingError = storeTimingError({ ...config, timing: config.timing || 'kubernetes' })
   if (timingError !== undefined)
     fields.fault(findWrittenName(fields, 'electionTimeout', 'heartbeatInterval'), timingError)
   const electionError = leaderElectionError(config)
