@@ -2,7 +2,8 @@ question: The store's leader can send packets but cannot receive any. Does it st
 answer: >-
   No. The members talk over TCP, which stalls without acknowledgements, so its heartbeats
   stop arriving too. It steps down, and the others elect a new leader. A third of all calls
-  keep failing, because they go to the API server on the old leader's machine.
+  keep failing, because they go to the API server on the old leader's machine. At first, so
+  does a third of the rest, because the other API servers still ask that member.
 cluster: { nodes: 1, apiservers: 3 }
 probes:
   - call: api/write

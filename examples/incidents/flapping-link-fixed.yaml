@@ -1,7 +1,7 @@
 # The twin of flapping-link.yaml. The members use pre-vote, which is the default since etcd 3.5.
 question: The link between the store's leader and one follower keeps failing. Does pre-vote protect the leader?
 answer: Yes. The follower finds no majority for an election, so it keeps its term and rejoins quietly. The writes that the API server sends to it still fail, but the others go on.
-cluster: { nodes: 0, preVote: true, heartbeatIntervalMs: 100, electionTimeoutMs: 1000 }
+cluster: { nodes: 0, preVote: true }
 probes:
   - { call: api/write, timeout: 500ms, answered: { atLeast: 60% }, longestOutage: { atMost: 250ms } }
 steps:

@@ -11,10 +11,10 @@
 # Pre-vote is etcd's remedy, and not a fix that the report names.
 #
 #   kabuki chaos run examples/incidents/flapping-link.yaml --sim
-#   kabuki playground '#incident=flapping-link&view=raft&at=7000'
+#   kabuki playground '#incident=flapping-link&view=raft&at=5000'
 question: The link between the store's leader and one follower keeps failing. Does the healthy majority keep its leader?
 answer: Not without pre-vote. The follower raises its term while it is cut off, and deposes the leader each time it returns. Some writes fail while the link is down, and all of them during each election.
-cluster: { nodes: 0, preVote: false, heartbeatIntervalMs: 100, electionTimeoutMs: 1000 }
+cluster: { nodes: 0, preVote: false }
 probes:
   - { call: api/write, timeout: 500ms, answered: { atMost: 70% }, longestOutage: { atLeast: 300ms } }
 steps:

@@ -3,7 +3,7 @@
 # does with etcd 3.4.23. A browser simulates only 1.34, so run this file in a terminal.
 question: The same happens on Kubernetes 1.35. Does the pod run only once?
 answer: Yes. The server that is cut off cannot serve the latest state, so the kubelet starts nothing until it has that.
-cluster: { nodes: 2, stores: 3, apiservers: 2, kubernetesVersion: "1.35" }
+cluster: { nodes: 2, stores: 1, apiservers: 2, kubernetesVersion: "1.35" }
 manifests:
   - apiVersion: apps/v1
     kind: StatefulSet
@@ -27,7 +27,7 @@ steps:
   - name: taint worker-1 for maintenance, which evicts the pod 5 s later
     patch: node/worker-1
     with: { spec: { unschedulable: true, taints: [{ key: maintenance, effect: NoExecute }] } }
-  - fault: { action: partition, targets: [control-1, "control-0,control-2"] }
+  - fault: { action: partition, targets: [control-1, control-0] }
   - wait: { get: pod/db-0, where: { spec.nodeName: worker-2 }, condition: Ready }
   - fault: { action: kill, targets: [control-0/apiserver], for: 3s }
   - fault: { action: kill, targets: [worker-1], power: true }

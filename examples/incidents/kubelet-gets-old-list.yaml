@@ -6,13 +6,14 @@
 #
 # Reported by smarterclayton in https://github.com/kubernetes/kubernetes/issues/59848
 # Left out: the rolling update and the load balancer. Here a taint moves the pod, its old node reboots, and the
-# healthy API server is down for that moment. The pod needs no token, which a deleted pod would not get.
+# healthy API server is down for that moment. The pod needs no token, which a deleted pod would not get. The
+# store has one member, so that the partition stalls no request of the healthy API server.
 #
 #   kabuki chaos run examples/incidents/kubelet-gets-old-list.yaml --sim
 #   kabuki playground '#incident=kubelet-gets-old-list&at=20000'
 question: A pod moves, and its old node then asks an API server that is cut off. Does the pod run only once?
 answer: No. That server's cache still has the old pod, so worker-1 starts db-0 again while it runs on worker-2.
-cluster: { nodes: 2, stores: 3, apiservers: 2 }
+cluster: { nodes: 2, stores: 1, apiservers: 2 }
 manifests:
   - apiVersion: apps/v1
     kind: StatefulSet
@@ -36,7 +37,7 @@ steps:
   - name: taint worker-1 for maintenance, which evicts the pod 5 s later
     patch: node/worker-1
     with: { spec: { unschedulable: true, taints: [{ key: maintenance, effect: NoExecute }] } }
-  - fault: { action: partition, targets: [control-1, "control-0,control-2"] }
+  - fault: { action: partition, targets: [control-1, control-0] }
   - wait: { get: pod/db-0, where: { spec.nodeName: worker-2 }, condition: Ready }
   - fault: { action: kill, targets: [control-0/apiserver], for: 3s }
   - fault: { action: kill, targets: [worker-1], power: true }

@@ -5,7 +5,7 @@
 # API.
 #
 # Reported by Ottovsky in https://github.com/kubernetes/kubernetes/issues/89007
-# Left out: the controller manager's limit of 20 requests a second, so the pods come faster here.
+# Left out: the size of the pile. This run stops at 50 pods, which take 5 s.
 #
 #   kabuki chaos run examples/incidents/out-of-cpu-storm.yaml --sim
 #   kabuki playground '#incident=out-of-cpu-storm'

@@ -11,7 +11,7 @@
 #   kabuki playground '#incident=slow-store-disk&view=raft'
 question: A sync of the store's leader takes 3 s, on a healthy network. Does it stay the leader?
 answer: No. It sends no heartbeats while it waits, so the others elect a new leader after their election timeout.
-cluster: { nodes: 0, heartbeatIntervalMs: 100, electionTimeoutMs: 1000 }
+cluster: { nodes: 0 }
 probes:
   - { call: api/write }
 steps:
