@@ -89,6 +89,13 @@ t.test("updating a lesson's output also updates the values quoted in its prose",
   t.end()
 })
 
+t.test('two durations in one paragraph are both recomputed', t => {
+  const page = (first, second) =>
+    `It took ${first} and ${second}.\n<!-- ${first}: 1.700 s - 1.000 s -->\n<!-- ${second}: 1.924 s - 1.000 s -->\n`
+  t.equal(updatePage(page('7 ms', '43 ms'), []), page('700 ms', '924 ms'))
+  t.end()
+})
+
 t.test('every lesson has an experiment and a question, and is listed in the README', t => {
   const list = pages.find(({ name }) => name === 'README.md').text
   t.equal(list.match(/^\d+\. \[/gm).length, lessons.length)

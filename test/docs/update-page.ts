@@ -38,7 +38,10 @@ const differenceComment = /<!-- (.+?): ([\d.]+) s - ([\d.]+) s -->/g
 
 /** Recomputes each duration that has a source comment. The duration appears in the paragraph before that comment. */
 function recomputeDurations(text) {
-  for (const { 0: comment, 1: time, 2: until, 3: since, index } of [...text.matchAll(differenceComment)].reverse()) {
+  const findComments = () => [...text.matchAll(differenceComment)]
+  for (const at of findComments().keys()) {
+    // An earlier update may have moved the comment.
+    const { 0: comment, 1: time, 2: until, 3: since, index } = findComments()[at]
     const now = evaluateSource({ until, since })
     const from = Math.max(0, text.lastIndexOf('\n\n', index))
     const paragraph = text.slice(from, index).replaceAll(time, now)
