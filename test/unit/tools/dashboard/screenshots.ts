@@ -30,10 +30,10 @@ const deployment = `2500:apply:${[
 const powerCut = '450:kill:control-0:power:down'
 
 const pictures = [
-  { name: 'election', link: `seed=7&deeds=${powerCut}&at=922.3&view=raft`, scheme: 'light' },
+  { name: 'election', link: `seed=7&deeds=${powerCut}&at=1448.45&view=raft`, scheme: 'light' },
   {
     name: 'raft',
-    link: `seed=7&deeds=${powerCut},550:timeout:control-1%2Fstore:control-2%2Fstore&at=551.156&view=raft`,
+    link: `seed=7&deeds=${powerCut},550:timeout:control-1%2Fstore:control-2%2Fstore&at=553.9&view=raft`,
     scheme: 'dark'
   },
   { name: 'deployment', link: `seed=7&deeds=${deployment}&at=2520&span=20&view=messages`, scheme: 'dark' }
