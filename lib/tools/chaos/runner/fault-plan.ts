@@ -55,9 +55,16 @@ export const liveFaultKinds: readonly string[] = [
 const meanGapMs = 900 // The average time between two faults.
 const activeMax = 3
 const restartGraceMs = 1_000 // A killed target is not targeted again for this long.
-/** A long fault can outlast a leader's lease, which causes a leader change, but not a node's default grace period. */
+/** A long fault can outlast a leader's lease, which causes a leader change. */
 const durationMs = { min: 200, mean: 6_000, max: 24_000 }
 const clockJumpRangeMs = { min: 500, max: 20_000 }
+/** The default grace period of a node is 50 s, and the node controller checks it every 5 s. */
+const graceJumpMs = 60_000
+/** A fault lasts in real time, and a shorter one could end before the clock has moved that far. */
+const silenceMsMin = 3_000
+/** Every other active fault lasts a minute longer too, so clients need this long to get out of their back-offs. */
+const afterGraceJumpMsMin = 30_000
+const silencingActions = ['kill', 'stop', 'pause', 'cut']
 const clockDriftFactors = [0.2, 0.5, 2, 4]
 /** The controllers that the clients of a chaos run keep busy. */
 const targetControllers = [
@@ -100,8 +107,27 @@ export function planLiveFaults(
     plan.push({ ...fault, conflictKeys })
     active.push({ untilMs: atMs + Math.max(fault.lastsMs, restartGraceMs), conflictKeys })
   }
-  return plan
+  return kinds.includes('clock-jump') ? withGraceJump(plan, candidates, forMs) : plan
 }
+
+/** Adds a jump of the clock to the first suitable fault that silences a node, so that the node becomes NotReady. */
+export function withGraceJump(plan: readonly LiveFault[], candidates: FaultCandidates, forMs: number): LiveFault[] {
+  // A container that failed for another minute would back off for longer than a round waits.
+  const hasPodFaultAt = (timeMs: number): boolean =>
+    plan.some(({ pod, atMs, lastsMs }) => pod !== undefined && atMs <= timeMs && timeMs <= atMs + lastsMs)
+  const silence = plan
+    .filter(({ atMs, lastsMs }) => lastsMs >= silenceMsMin && atMs + afterGraceJumpMsMin <= forMs)
+    .find(({ atMs, fault }) => fault !== undefined && silencesNode(fault, candidates) && !hasPodFaultAt(atMs))
+  return plan.flatMap(fault => (fault === silence ? [fault, clockJumpOf(fault.atMs, graceJumpMs)] : [fault]))
+}
+
+function silencesNode({ action, targets }: Fault, candidates: FaultCandidates): boolean {
+  if (!silencingActions.includes(action) || targets.length !== 1) return false
+  return actorsAt(targets[0] as string, candidates).some(({ role }) => role === 'kubelet')
+}
+
+const actorsAt = (target: string, { actors }: FaultCandidates): CandidateActor[] =>
+  actors.filter(({ address, thread }) => [address, thread, machineOf(address)].includes(target))
 
 function controllersOf({ address, role, thread }: CandidateActor): CandidateActor[] {
   if (role !== 'controller-manager') return []
@@ -112,7 +138,8 @@ function controllersOf({ address, role, thread }: CandidateActor): CandidateActo
  * Returns keys for what a fault affects. Faults that share a key are never planned to overlap, because the later one
  * would often have no effect or find its target stopped.
  */
-function conflictKeysOf({ kind, fault }: LiveFault, { actors, machines }: FaultCandidates): string[] {
+function conflictKeysOf({ kind, fault }: LiveFault, candidates: FaultCandidates): string[] {
+  const { machines } = candidates
   if (fault === undefined || fault.targets.length === 0) return [kind]
   const { targetType, heldComponents } = faultKindOf(fault)
   // A duplicated write is handled twice. If its first reply were lost or overtaken, the client would see the copy's
@@ -120,10 +147,7 @@ function conflictKeysOf({ kind, fault }: LiveFault, { actors, machines }: FaultC
   if (fault.action === 'duplicate' || fault.targets[0] === '*') return machines.map(name => `links of ${name}`)
   if (targetType === 'link') return fault.targets.flatMap(side => side.split(',')).map(name => `links of ${name}`)
   if (heldComponents === undefined) return [`${kind} of ${fault.targets[0]}`]
-  const affected = actors.filter(({ address, thread }) =>
-    [address, thread, machineOf(address)].includes(fault.targets[0] as string)
-  )
-  return affected.map(({ thread }) => thread)
+  return actorsAt(fault.targets[0] as string, candidates).map(({ thread }) => thread)
 }
 
 function liveFaultOf(planned: PlannedFault, candidates: FaultCandidates): LiveFault | undefined {
@@ -139,7 +163,7 @@ function clockFaultOf({ atMs, variant: kind, durationMs, seed }: PlannedFault<st
   const random = seededRandom(seed)
   if (kind === 'clock-jump') {
     const advanceMs = clockJumpRangeMs.min + integerBelow(random, clockJumpRangeMs.max - clockJumpRangeMs.min)
-    return { atMs, kind, text: `${kind} by ${advanceMs} ms`, lastsMs: 0, clock: { begin: { advanceMs } } }
+    return clockJumpOf(atMs, advanceMs)
   }
   const factor = pick(random, clockDriftFactors)
   return {
@@ -149,4 +173,9 @@ function clockFaultOf({ atMs, variant: kind, durationMs, seed }: PlannedFault<st
     lastsMs: durationMs,
     clock: { begin: { scale: factor * scale }, end: { scale } }
   }
+}
+
+function clockJumpOf(atMs: number, advanceMs: number): LiveFault {
+  const kind = 'clock-jump'
+  return { atMs, kind, text: `${kind} by ${advanceMs} ms`, lastsMs: 0, clock: { begin: { advanceMs } } }
 }

@@ -4,7 +4,12 @@ import t from 'tap'
 import { catalogue, faultKindOf, readFault } from '../../../../../lib/faults/index.js'
 import { findController } from '../../../../../lib/kubernetes/controllers/index.js'
 import { LiveFaultInjector } from '../../../../../lib/tools/chaos/runner/fault-injector.js'
-import { hasFaultTarget, liveFaultKinds, planLiveFaults } from '../../../../../lib/tools/chaos/runner/fault-plan.js'
+import {
+  hasFaultTarget,
+  liveFaultKinds,
+  planLiveFaults,
+  withGraceJump
+} from '../../../../../lib/tools/chaos/runner/fault-plan.js'
 import { faultTargetsOf } from '../../../../../lib/tools/chaos/runner/target-cluster.js'
 
 const actor = (address, facts = {}) => ({
@@ -84,6 +89,40 @@ t.test('messages are never duplicated while another link fault is active', async
   )
   const kinds = new Set(overlapping.map(({ kind }) => kind))
   t.strictSame([kinds.has('lose'), kinds.has('duplicate')], [true, false])
+})
+
+t.test('the clock jumps past the grace period as soon as a fault has silenced a node', async t => {
+  const at = (atMs, text, lastsMs = 5_000) => {
+    const [action, ...targets] = text.split(' ')
+    return { atMs, kind: action, text, lastsMs, fault: { action, targets } }
+  }
+  const podFault = { ...at(0, 'crash'), pod: 0.5 }
+  const rows = [
+    ['a killed node', [at(0, 'kill worker-1')], 1],
+    ['a paused kubelet', [at(0, 'pause worker-1/kubelet')], 1],
+    ['the thread of a kubelet', [at(0, 'pause root/kubelet-2-9')], 1],
+    ['an isolated node', [at(0, 'cut worker-2')], 1],
+    ['only the first of two nodes', [at(0, 'kill worker-1'), at(9_000, 'kill worker-2')], 1],
+    ['one cut link', [at(0, 'cut worker-1 worker-2')], -1],
+    ['a slow node', [at(0, 'slow worker-1')], -1],
+    ['a machine of the control plane', [at(0, 'kill control-0')], -1],
+    ['a short fault', [at(0, 'kill worker-1', 2_000)], -1],
+    ['a fault near the end', [at(31_000, 'kill worker-1')], -1],
+    ['during a pod fault, and after it', [podFault, at(1_000, 'kill worker-1'), at(9_000, 'kill worker-2')], 3]
+  ] as const
+  for (const [title, faults, index] of rows) {
+    const plan = withGraceJump(faults, faultTargetsOf(status), 60_000)
+    const jumps = plan.flatMap(({ atMs, clock }, place) => (clock ? [[place, atMs, clock.begin]] : []))
+    t.strictSame(jumps, index < 0 ? [] : [[index, faults[index - 1].atMs, { advanceMs: 60_000 }]], title)
+  }
+})
+
+t.test('a plan has such a jump only if it may move the clock', async t => {
+  const hasJump = kinds =>
+    planLiveFaults(1, kinds, faultTargetsOf(status), { forMs: 600_000, scale: 1 }).some(
+      ({ text }) => text === 'clock-jump by 60000 ms'
+    )
+  t.strictSame([hasJump(['kill-machine', 'clock-jump']), hasJump(['kill-machine'])], [true, false])
 })
 
 t.test('a fault that evicts pods needs a second node', async t => {
