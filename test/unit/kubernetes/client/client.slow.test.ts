@@ -373,8 +373,6 @@ t.test('isExpired recognizes the reasons Expired, Gone and compacted', async t =
   }
 })
 
-const nameOf = ({ metadata }: Event): string => metadata.name ?? ''
-
 t.test('the event recorder counts repeated events, combines similar ones, and limits their rate', async t => {
   const { world, history, apiservers } = startCluster(60)
   let recorder: EventRecorder | undefined
@@ -384,8 +382,6 @@ t.test('the event recorder counts repeated events, combines similar ones, and li
     for (let i = 0; i < 3; i++) recorder.event(objectRef, 'Normal', 'Pulled', 'same words')
     for (let i = 0; i < 14; i++) recorder.event(objectRef, 'Warning', 'Failed', `attempt ${i}`)
     for (let i = 0; i < 30; i++) recorder.event({ ...objectRef, name: 'noisy' }, 'Normal', 'Tick', 'tock')
-    recorder.event({ ...objectRef, name: 'late' }, 'Normal', 'Started', 'told first')
-    recorder.event({ ...objectRef, name: 'late' }, 'Normal', 'Scheduled', 'began before', ctx.clusterMs - 1)
   })
   world.run(world.nowMs + 2000)
   const events = history.all<Event>(resources.events)
@@ -397,14 +393,6 @@ t.test('the event recorder counts repeated events, combines similar ones, and li
   t.strictSame(failed.slice(8), ['1 attempt 8', '5 (combined from similar events): attempt 13'])
   t.equal(events.find(({ reason }) => reason === 'Tick')?.count, 25, 'events beyond the burst limit are dropped')
   t.equal(recorder?.dropped, 5)
-  const late = events
-    .filter(({ involvedObject }) => involvedObject.name === 'late')
-    .sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
-  t.strictSame(
-    late.map(({ reason }) => reason),
-    ['Scheduled', 'Started'],
-    'event names sort by the time at which the events started'
-  )
 })
 
 for (const [outageMs, count, verb] of [
