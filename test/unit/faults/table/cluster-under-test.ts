@@ -6,9 +6,9 @@ import type { RunningCluster } from '../../../../lib/testing/index.js'
 
 /**
  * `worker-1` and `worker-3` are in zone a. A node renews its Lease every second, and becomes NotReady after 4 s without
- * a renewal.
+ * a renewal. Quick timing lets a health check start a pod within `timeoutMs`.
  */
-export const clusterConfig = { nodes: 3, stores: 3, zones: ['a', 'b'], nodeGraceMs: 4_000 } as const
+export const clusterConfig = { nodes: 3, stores: 3, zones: ['a', 'b'], nodeGraceMs: 4_000, timing: 'quick' } as const
 
 export interface ApiResult {
   /** The HTTP status, or 0 if no response arrived within `timeoutMs`. */
