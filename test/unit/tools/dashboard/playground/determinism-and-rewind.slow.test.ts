@@ -347,9 +347,11 @@ t.test('the first election and elections caused by the user play in slow motion'
     .eventsBetween(0, Number.POSITIVE_INFINITY)
     .find(({ event }) => event === 'became leader')
   session.conductor.perform(1, { action: 'kill', targets: [address] })
-  t.ok(session.until(() => session.speeds.length === 5))
-  t.ok(session.speeds[3] < defaultSpeed)
-  t.equal(session.speeds[4], defaultSpeed)
+  t.ok(session.until(() => session.speeds.length === 6))
+  const [timeoutSpeed, electionSpeed, laterSpeed] = session.speeds.slice(3)
+  t.ok(timeoutSpeed > defaultSpeed, 'playback hurries through the election timeout')
+  t.ok(electionSpeed < defaultSpeed)
+  t.equal(laterSpeed, defaultSpeed)
 })
 
 t.test('automatic speed changes continue after a pause, but stop once the user chooses a speed', async t => {
