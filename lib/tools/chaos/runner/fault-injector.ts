@@ -50,7 +50,7 @@ export class LiveFaultInjector {
     const sleepUntil = (atMs: number): Promise<void> =>
       sleep(Math.max(0, startedMs + atMs - performance.now()), undefined, { signal: signal }).catch(() => undefined)
     const steps = plan.flatMap(planned => [
-      { atMs: planned.atMs, drawn: planned, take: () => this.#start(planned) },
+      { atMs: planned.atMs, drawn: planned, take: () => this.#start(planned, signal) },
       { atMs: Math.min(forMs, planned.atMs + planned.lastsMs), drawn: planned, take: () => this.#end(planned) }
     ])
     const startedSteps: Promise<unknown>[] = []
@@ -74,8 +74,8 @@ export class LiveFaultInjector {
     }
   }
 
-  #start(planned: LiveFault): Promise<unknown> {
-    const started = this.#apply(planned, `${this.#idPrefix}${this.attempted.push(planned)}`)
+  #start(planned: LiveFault, signal: AbortSignal): Promise<unknown> {
+    const started = this.#apply(planned, `${this.#idPrefix}${this.attempted.push(planned)}`, signal)
     this.#active.set(planned, started)
     return started
   }
@@ -93,7 +93,7 @@ export class LiveFaultInjector {
    * Starts a fault and resolves to the function that ends it. That function heals the fault even if the injection
    * failed, because only the response may have been lost.
    */
-  async #apply(planned: LiveFault, id: string): Promise<() => Promise<void>> {
+  async #apply(planned: LiveFault, id: string, signal: AbortSignal): Promise<() => Promise<void>> {
     const { clock, text, conflictKeys = [] } = planned
     let onEnded: ReturnType<FaultListener> = () => undefined
     try {
@@ -103,9 +103,9 @@ export class LiveFaultInjector {
         planned.pod === undefined ? text : `${text} (${fault?.targets[0]})`,
         fault?.targets ?? []
       )
-      await (clock === undefined
-        ? this.#inject({ ...(fault as Fault), id })
-        : this.#target.call({ method: 'clock', params: clock.begin }))
+      if (clock === undefined) await this.#inject({ ...(fault as Fault), id })
+      else if (clock.begin.advanceMs !== undefined) await this.#target.advanceClock(clock.begin.advanceMs, signal)
+      else await this.#target.call({ method: 'clock', params: clock.begin })
     } catch {
       this.ineffective.push(planned)
       onEnded(true)

@@ -38,7 +38,7 @@ export interface LiveFault {
    * Set if the target is a pod that is chosen at injection time. This number in [0, 1) selects one of the running pods.
    */
   readonly pod?: number
-  readonly clock?: { readonly begin: object; readonly end?: object }
+  readonly clock?: { readonly begin: { readonly advanceMs?: number; readonly scale?: number }; readonly end?: object }
   /** Faults that share a key must not overlap. */
   readonly conflictKeys?: readonly string[]
 }
@@ -60,9 +60,7 @@ const durationMs = { min: 200, mean: 6_000, max: 24_000 }
 const clockJumpRangeMs = { min: 500, max: 20_000 }
 /** The default grace period of a node is 50 s, and the node controller checks it every 5 s. */
 const graceJumpMs = 60_000
-/** A fault lasts in real time, and a shorter one could end before the clock has moved that far. */
-const silenceMsMin = 3_000
-/** Every other active fault lasts a minute longer too, so clients need this long to get out of their back-offs. */
+/** Other active faults may last a minute longer too, so clients need this long to get out of their back-offs. */
 const afterGraceJumpMsMin = 30_000
 const silencingActions = ['kill', 'stop', 'pause', 'cut']
 const clockDriftFactors = [0.2, 0.5, 2, 4]
@@ -116,9 +114,15 @@ export function withGraceJump(plan: readonly LiveFault[], candidates: FaultCandi
   const hasPodFaultAt = (timeMs: number): boolean =>
     plan.some(({ pod, atMs, lastsMs }) => pod !== undefined && atMs <= timeMs && timeMs <= atMs + lastsMs)
   const silence = plan
-    .filter(({ atMs, lastsMs }) => lastsMs >= silenceMsMin && atMs + afterGraceJumpMsMin <= forMs)
+    .filter(({ atMs, lastsMs }) => lastsMs > 0 && atMs + afterGraceJumpMsMin <= forMs)
     .find(({ atMs, fault }) => fault !== undefined && silencesNode(fault, candidates) && !hasPodFaultAt(atMs))
-  return plan.flatMap(fault => (fault === silence ? [fault, clockJumpOf(fault.atMs, graceJumpMs)] : [fault]))
+  return plan.flatMap(fault => (fault === silence ? [outlastJump(fault), clockJumpOf(fault.atMs, graceJumpMs)] : fault))
+}
+
+/** A fault expires in real time, and a busy cluster advances slowly. The run heals this one when the jump has ended. */
+function outlastJump(live: LiveFault): LiveFault {
+  const fault = { ...(live.fault as Fault), forMs: live.lastsMs + graceJumpMs }
+  return { ...live, fault, text: formatFault(fault) }
 }
 
 function silencesNode({ action, targets }: Fault, candidates: FaultCandidates): boolean {

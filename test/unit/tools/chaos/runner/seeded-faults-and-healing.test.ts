@@ -1,5 +1,6 @@
 // Tests that a seed generates the same faults whatever the cluster does, and that all of them are healed afterwards.
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { catalogue, faultKindOf, readFault } from '../../../../../lib/faults/index.js'
 import { findController } from '../../../../../lib/kubernetes/controllers/index.js'
@@ -77,7 +78,9 @@ t.test('a long fault plan covers every fault kind and eligible target, without o
     'every fault in the catalogue is generated in a valid form (required options must be declared in its catalogue entry)'
   )
   t.ok(
-    timedFaults.every(({ fault, clock, lastsMs }) => fault?.forMs === lastsMs || clock?.end !== undefined),
+    timedFaults.every(
+      ({ fault, clock, lastsMs }) => [lastsMs, lastsMs + 60_000].includes(fault?.forMs) || clock?.end !== undefined
+    ),
     'every fault with a duration has an end'
   )
 })
@@ -106,7 +109,7 @@ t.test('the clock jumps past the grace period as soon as a fault has silenced a 
     ['one cut link', [at(0, 'cut worker-1 worker-2')], -1],
     ['a slow node', [at(0, 'slow worker-1')], -1],
     ['a machine of the control plane', [at(0, 'kill control-0')], -1],
-    ['a short fault', [at(0, 'kill worker-1', 2_000)], -1],
+    ['a kubelet that restarts at once', [at(0, 'kill worker-1/kubelet', 0)], -1],
     ['a fault near the end', [at(31_000, 'kill worker-1')], -1],
     ['during a pod fault, and after it', [podFault, at(1_000, 'kill worker-1'), at(9_000, 'kill worker-2')], 3]
   ] as const
@@ -114,6 +117,7 @@ t.test('the clock jumps past the grace period as soon as a fault has silenced a 
     const plan = withGraceJump(faults, faultTargetsOf(status), 60_000)
     const jumps = plan.flatMap(({ atMs, clock }, place) => (clock ? [[place, atMs, clock.begin]] : []))
     t.strictSame(jumps, index < 0 ? [] : [[index, faults[index - 1].atMs, { advanceMs: 60_000 }]], title)
+    if (index > 0) t.equal(plan[index - 1].fault.forMs, 65_000, 'the fault does not expire during the jump')
   }
 })
 
@@ -183,6 +187,15 @@ t.test('a run adds its faults on top of existing ones, and heals only its own', 
   )
   t.strictSame(target.calls, ['cut worker-1', 'kill worker-2', 'heal worker-1', 'heal worker-2'])
   t.strictSame((await target.call({ method: 'faults', params: {} })).faults, faults)
+})
+
+t.test('a fault is healed only after a jump of the clock that began during it', async t => {
+  const { calls, call } = fakeCluster([])
+  const advanceClock = async byMs => calls.push(await sleep(20, `advance ${byMs}`))
+  const jump = { atMs: 0, kind: 'clock-jump', text: '', lastsMs: 0, clock: { begin: { advanceMs: 60_000 } } }
+  const plan = [plannedFault('kill', 'worker-1'), jump]
+  await new LiveFaultInjector({ call, advanceClock }).run(plan, 1, new AbortController().signal)
+  t.strictSame(calls, ['kill worker-1', 'advance 60000', 'heal worker-1'])
 })
 
 t.test('a fault that matched no request had no effect', async t => {
