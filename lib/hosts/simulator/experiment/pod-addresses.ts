@@ -1,9 +1,9 @@
 // Finds the pod that serves an address and port in a simulated cluster, and the containers that must listen for it.
 //
-// A pod need not declare its ports, so it serves any port, with one exception. If another program behind the same
-// Service declares the port, only that program does.
+// A pod need not declare its ports, so it serves any port, with two exceptions. If another program behind the same
+// Service declares the port, only that program does. A node port belongs to kube-proxy, even while it does not listen.
 
-import type { Container, EndpointSlice, Pod } from '../../../kubernetes/kinds/index.js'
+import type { Container, EndpointSlice, Pod, Service } from '../../../kubernetes/kinds/index.js'
 import { containersNeededFor, servingContainerOf } from '../../../tools/chaos/probe/index.js'
 import type { StoredObjects } from './stored-objects.js'
 
@@ -33,7 +33,7 @@ export class PodAddresses {
     const running = this.#onHosts.get(address)
     if (running === undefined) return this.#lastOwners.get(address)
     const onHost = [this.#endedOnHosts.get(address) ?? [], running].flat()
-    return onHost.findLast(pod => declares(pod, port)) ?? onHost.at(-1)
+    return onHost.findLast(pod => declares(pod, port)) ?? (this.#isNodePort(port) ? undefined : onHost.at(-1))
   }
 
   /** Returns none if the pod does not serve the port. */
@@ -59,6 +59,11 @@ export class PodAddresses {
     const last = this.#lastOwners.get(address)
     // A pod that has ended may be written after its address went to another.
     if (!isOver || last === undefined || !isAnother(last)) this.#lastOwners.set(address, pod)
+  }
+
+  #isNodePort(port: number): boolean {
+    const services = this.#objects.list<Service>('services')
+    return services.some(({ spec }) => spec?.ports?.some(({ nodePort }) => nodePort === port))
   }
 
   #isOtherProgram(pod: Pod, port: number): boolean {
