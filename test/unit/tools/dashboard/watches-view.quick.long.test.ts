@@ -26,12 +26,12 @@ t.test('the fan-out of a write works in Chromium', { ...unlessChromium, timeout:
     page.locator('.fan-out .row', { hasText: name }).filter({ hasText: text }).waitFor()
   const waitForTime = (text: string) => page.locator('header output', { hasText: text }).waitFor()
 
-  await t.test("the lesson's link opens on the write that a cut-off API server lacks", async t => {
+  await t.test("the lesson's link opens on the write that a paused API server lacks", async t => {
     await waitForTime('4.000 s')
     await waitForTitle('You created Service web.')
-    await waitForRow('control-2/scheduler', 'behind: its API server is cut off')
+    await waitForRow('control-2/scheduler', 'behind: its API server is paused')
     await waitForRow('worker-1/kube-proxy', 'got it after')
-    t.match(await page.locator('.watches figcaption').textContent(), /the write arrives.*behind.*the message is lost/)
+    t.match(await page.locator('.watches figcaption').textContent(), /the write arrives.*behind/)
   })
 
   await t.test('slow motion replays the write, and then returns to the same moment', async t => {
@@ -51,10 +51,10 @@ t.test('the fan-out of a write works in Chromium', { ...unlessChromium, timeout:
     t.match(summaries.at(-1), '7 have it and 1 is behind')
   })
 
-  await t.test('the API server catches up after the cut is healed', async () => {
+  await t.test('the API server catches up after the pause is healed', async () => {
     await click('Heal all')
     await click('real')
-    await waitForRow('control-2/scheduler', 'its API server was cut off')
+    await waitForRow('control-2/scheduler', 'its API server was paused')
     await click('pause')
   })
 
