@@ -42,11 +42,11 @@ export class LiveFaultInjector {
   }
 
   /**
-   * Runs the plan. Resolves after `forMs`, or soon after the signal is aborted. All injected faults are healed before
-   * it resolves or rejects.
+   * Runs the plan. Resolves after `forMs` and the time that changes of the clock take, or soon after the signal is
+   * aborted. All injected faults are healed before it resolves or rejects.
    */
   async run(plan: readonly LiveFault[], forMs: number, signal: AbortSignal): Promise<void> {
-    const startedMs = performance.now()
+    let startedMs = performance.now()
     const sleepUntil = (atMs: number): Promise<void> =>
       sleep(Math.max(0, startedMs + atMs - performance.now()), undefined, { signal: signal }).catch(() => undefined)
     const steps = plan.flatMap(planned => [
@@ -58,9 +58,12 @@ export class LiveFaultInjector {
       for (const { atMs, drawn: planned, take } of steps.sort((a, b) => a.atMs - b.atMs)) {
         await sleepUntil(atMs)
         if (signal.aborted) return
+        const takenMs = performance.now()
         const step = take()
         startedSteps.push(step)
         await (planned.fault === undefined ? step : Promise.race([step, sleep(stepWaitMsMax)]))
+        // Otherwise the faults that became due during a slow advance would start and end at once.
+        if (planned.clock !== undefined) startedMs += performance.now() - takenMs
       }
       await sleepUntil(forMs)
     } finally {
