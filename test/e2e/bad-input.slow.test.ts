@@ -169,13 +169,17 @@ t.test('a cluster withstands bad input', { timeout: 600_000 }, async t => {
       const response = updated.status === 404 ? await send({ ...request, method: 'POST', path: configMaps }) : updated
       return response.status === 504 && mayRepeat ? write(name, round, false) : response
     }
-    for (let i = 0; i < 24; i++) {
-      const responses = await Promise.all(Array.from({ length: 50 }, (_, j) => write(`churn-${j}`, i)))
+    const writeFifty = async (round: number): Promise<void> => {
+      const responses = await Promise.all(Array.from({ length: 50 }, (_, j) => write(`churn-${j}`, round)))
       t.strictSame(
         responses.filter(({ status }) => status !== 200 && status !== 201).map(({ text }) => text),
         []
       )
     }
+    // The watch cache keeps the events of the last 75 s, and at least 100.
+    await writeFifty(0)
+    await cluster.kabukiOk('clock', 'advance', '80s')
+    for (const round of [1, 2, 3]) await writeFifty(round)
     const old = await send({
       path: `${configMaps}?watch=1&timeoutSeconds=2&resourceVersion=${start.metadata.resourceVersion}`
     })
