@@ -68,7 +68,7 @@ const deployment = (name: string, container: object) => ({
 })
 
 const failsLater = `echo >>/tmp/calls; [ $(wc -l </tmp/calls) -lt 5 ] || { ${print}; exit 1; }`
-const cluster = { nodes: 1, stores: 1 }
+const cluster = { nodes: 1, stores: 1, timing: 'quick' }
 const patchStep = { patch: 'secret/db', with: { stringData: { NEW: `${mark}-patch` } } }
 const steps = [
   { apply: leakingPods },
@@ -178,7 +178,7 @@ t.test('no file that a command writes has the value of a Secret', { timeout: 600
   // A live cluster, whose Secret is gone before anything is saved.
   const port = await reservePorts(2)
   t.teardown(() => start(['down']))
-  await kabuki(`up --detach --nodes 1 --stores 1 --port ${port} --page-port ${port + 1}`)
+  await kabuki(`up --detach --timing quick --nodes 1 --stores 1 --port ${port} --page-port ${port + 1}`)
   const client = new Client(inProject('.kabuki/kubeconfig'))
   for (const object of [secret, ...leakingPods]) await client.apply(object)
   await until('the API shows what the pods have printed, as upstream does', async () => {
