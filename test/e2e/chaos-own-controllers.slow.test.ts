@@ -28,7 +28,7 @@ t.test('an experiment removes the controller that it added, and leaves one that 
 
   const { result, errors, warnings } = await run()
   t.strictSame({ result, errors }, { result: 'passed', errors: [] })
-  t.match(warnings, [/see their own earlier writes/])
+  t.match(warnings, [/has quick timing/, /see their own earlier writes/])
   t.equal(await hasController(), false)
 
   t.equal((await kabuki('controller', 'add', controller)).code, 0)

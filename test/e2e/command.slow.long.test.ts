@@ -45,6 +45,11 @@ t.test('invalid usage fails with an explanation and advice', async t => {
     [['up', '--time-scale', '100'], /above 0 and up to 60/],
     [['up', '--node-grace', '5'], /a duration such as 500ms/],
     [['up', '--runtime', 'docker'], /Allowed choices are stand-in, runc, simulated/],
+    [['up', '--kube-api-qps', '0'], /'--kube-api-qps <n>' argument '0' is invalid: expected a number from 0\.01/],
+    [
+      ['up', '--kube-api-qps', '50', '--controller-managers', '0'],
+      /--kube-api-qps configures a component that --controller-managers 0 turns off/
+    ],
     [['up', '--nodes', ''], /a whole number from 0 to 5000/],
     [['up', '--data-dir', ''], /expected a file or directory name/],
     [['store', 'save', ''], /a file or directory name/],
@@ -132,7 +137,9 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
     t.ok(stores.every(({ term }) => term === stores[0]?.term && Number(term) >= 1))
     t.match(status.leaders, { store: /control-\d\/store/, scheduler: 'control-0/scheduler' })
     t.match(overview, /^leaders .*store control-\d[\s\S]*^problems +none\n\n[\s\S]*^control-1 +up +store$/m)
-    t.match(await cluster.kabukiOk('status', '--all'), /control-0\/store +running/)
+    const details = await cluster.kabukiOk('status', '--all')
+    t.match(details, /control-0\/store +running/)
+    for (const text of [overview, details]) t.match(text, /^timing +quick: /m)
   })
 
   await t.test('a second start in the same data directory is rejected without affecting the first', async t => {

@@ -93,6 +93,9 @@ t.test(
         stderr: `a cluster already runs on ${dataDir} (pid ${running[0]?.process.pid})`
       })
     t.hasStrict(await kubectl(dataDir, 'get', 'namespaces'), { code: 0 })
+    const { stdout } = await runNode([command, 'status', '--data-dir', dataDir])
+    t.match(stdout, /^leaders /m)
+    t.notMatch(stdout, /^timing /m, 'status does not name the default timing')
     running[0]?.process.kill()
     await running[0]?.ended
   }

@@ -1,6 +1,7 @@
 // Tests which options of an experiment's `cluster` are accepted, and where.
 
 import t from 'tap'
+import { runInSimulator } from '../../../../../lib/hosts/simulator/node/run-chaos-experiment.js'
 import { defaultClusterConfig } from '../../../../../lib/kubernetes/topology/index.js'
 import {
   adaptToSharedCluster,
@@ -71,4 +72,11 @@ t.test('an unsupported option is rejected instead of being ignored', async t => 
   t.doesNotThrow(() =>
     adaptToSharedCluster(experiment, { ...defaultClusterConfig, proxyMode: 'userspace' }, defaultClusterConfig)
   )
+})
+
+t.test('a report warns of quick timing only if the cluster has it', async t => {
+  const warningsWith = async (options: object) =>
+    (await runInSimulator(read({ nodes: 0, stores: 1, ...options }), { seed: 1 })).warnings
+  t.match(await warningsWith({ timing: 'quick' }), [/has quick timing, so these are not the times of Kubernetes/])
+  t.strictSame(await warningsWith({}), [])
 })
