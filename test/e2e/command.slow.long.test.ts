@@ -101,6 +101,13 @@ async function timed<T>(
   return { value, beganMs, endedMs: performance.now() }
 }
 
+/** Returns the bounds of how far the cluster's clock is ahead of the machine's. */
+async function clockLeadOf(cluster: TestCluster): Promise<{ readonly leastMs: number; readonly mostMs: number }> {
+  const askedMs = Date.now()
+  const clusterMs = Date.parse((await cluster.status()).clusterTime)
+  return { leastMs: clusterMs - Date.now(), mostMs: clusterMs - askedMs }
+}
+
 t.test('the kabuki commands work on two clusters that run side by side', { timeout: 600_000 }, async t => {
   const dataDir = t.testdir({
     'hello.mjs': `export default async ({ args, env, pod, http, log, signal }) => {
@@ -338,7 +345,7 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
   const cut = cluster.kabukiOk('chaos', 'cut', 'worker-2')
   const two = await TestCluster.up({
     dataDir: path.join(dataDir, 'two'),
-    args: ['--node-grace', '30s'],
+    args: ['--node-grace', '30s', '--stores', '1'], // Without Raft's heartbeats, an advance is much cheaper.
     port: portOf(cluster)
   })
   let second = two
@@ -419,9 +426,7 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
       t.ok(await ready(two, node), `${node} is Ready after ${hours} hours`)
   })
 
-  let scaledMs = 0 // An upper bound on the real time for which the clock was scaled.
   await t.test('`kabuki clock scale` makes cluster time run faster', async t => {
-    scaledMs = performance.now()
     await two.kabukiOk('clock', 'scale', '20')
     const before = await timed(() => two.status())
     await sleep(300)
@@ -434,28 +439,25 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
       `cluster time runs 20 times as fast (${passedMs} ms in ${leastMs} to ${mostMs} ms of real time)`
     )
     await two.kabukiOk('clock', 'scale', '1')
-    scaledMs = performance.now() - scaledMs
   })
 
   await t.test('a cluster keeps its objects and clock after Ctrl-C and a restart with --detach', async t => {
+    const before = await clockLeadOf(two)
     t.equal(await two.end('SIGINT'), 0)
     t.match(await two.kabuki('status'), { code: 1, stderr: /no cluster is running in/ })
     t.match(await runNode([command, 'kubectl', '--data-dir', two.dataDir, 'get', 'pods']), {
       code: 1,
       stderr: /^kabuki: no cluster is running in/
     })
-    const detached = await two.kabuki('up', '--detach', '--port', String(portStart + 5))
+    const detached = await two.kabuki('up', '--detach', '--stores', '1', '--port', String(portStart + 5))
     t.equal(detached.code, 0, detached.stderr)
     const pid = Number(/pid (\d+)/.exec(detached.stdout)?.[1])
     t.teardown(() => isGone(pid) || process.kill(pid, 'SIGKILL'))
     t.equal((await two.kubectl('get', 'configmap', 'of-two')).code, 0)
-    const askedMs = Date.now()
-    const clusterMs = Date.parse((await two.status()).clusterTime)
-    const answeredMs = Date.now()
-    const advancedMs = 10 * minuteMs + hours * hourMs
+    const after = await clockLeadOf(two)
     t.ok(
-      clusterMs - askedMs > advancedMs && clusterMs - answeredMs < advancedMs + 1_000 + 20 * scaledMs,
-      `the clock offset is preserved (${clusterMs - askedMs} ms)`
+      after.mostMs > before.leastMs - 100 && after.leastMs < before.mostMs + 1_000,
+      `the clock keeps its lead (${before.leastMs} ms before, and ${after.leastMs} ms after)`
     )
     second = cluster
     t.match(await two.kabuki('down'), { code: 0, stdout: /stopped/ })
