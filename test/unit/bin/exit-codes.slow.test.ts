@@ -5,6 +5,7 @@ import { openSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
+import { startCluster } from '../../../lib/index.js'
 import { skipUnlessLinux } from '../../support/prerequisites.js'
 import { registerSource, writeSystemFile } from '../tools/user-actors/fixture-run-user-files.js'
 
@@ -70,7 +71,9 @@ t.test('random faults do not pass without a fault', { timeout }, async t => {
 })
 
 t.test('random faults check the API by default, and do not pass if they check nothing', { timeout }, async t => {
-  const args = ['chaos', 'run', '--seed', '1', '--for', '3s']
+  const cluster = await startCluster()
+  t.teardown(() => cluster.stop())
+  const args = ['chaos', 'run', '--seed', '1', '--for', '3s', '--data-dir', cluster.dataDir]
   const checked = JSON.parse(kabuki(...args, '--faults', 'slow', '-o', 'json').stdout)
   t.ok(checked.operations > 0)
   t.match(kabuki(...args, '--faults', 'slow', '--no-check'), { status: 2, stdout: /nothing was checked/ })
