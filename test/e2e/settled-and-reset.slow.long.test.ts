@@ -259,8 +259,12 @@ t.test(
 
 t.test("reset() compacts the store's history from before the previous reset", { skip }, async t => {
   const firstRevision = await cluster.reset()
-  const listAtFirstRevision = () =>
-    client.request('GET', `/api/v1/configmaps?resourceVersionMatch=Exact&resourceVersion=${firstRevision}`)
+  // A restart empties the watch cache, which would serve so young a revision without the store.
+  const listAtFirstRevision = async () => {
+    await cluster.chaos.kill('control-0/apiserver')
+    await cluster.settled()
+    return client.request('GET', `/api/v1/configmaps?resourceVersionMatch=Exact&resourceVersion=${firstRevision}`)
+  }
   for (let count = 0; count < 1_100; count++) await minutesAhead()
   await cluster.reset()
   await t.resolves(listAtFirstRevision())
