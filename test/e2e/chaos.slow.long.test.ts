@@ -123,10 +123,10 @@ t.test('a bound has no verdict if the faults fell between the calls of its probe
   await cluster.kubectlOk('expose', 'deployment', 'web', '--port=80')
   await cluster.kubectlOk('rollout', 'status', 'deployment/web')
   const probe = '--probe={ call: service/web, every: 5s, answered: { atLeast: 10% } }'
-  const flags = ['--no-check', '--for=6s', '--faults=kill-pod', '--seed=1', '-o', 'json']
+  const flags = ['--no-check', '--for=6s', '--faults=slow', '--seed=1', '-o', 'json']
   const { code, stdout } = await cluster.kabuki('chaos', 'run', probe, ...flags)
   t.equal(code, 2)
-  t.match(JSON.parse(stdout).undecided, /^no verdict: service\/web answers at least 10%: /)
+  t.match(JSON.parse(stdout).undecided, /^no verdict: service\/web answers at least 10%: no call was made during/)
 })
 
 t.test('a node that the user has cordoned violates no guarantee', { timeout: timeoutMs }, async t => {

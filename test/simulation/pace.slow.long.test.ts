@@ -1,18 +1,34 @@
 // Runs the operations of `npm run compare -- pace` in the simulator, and expects the times that were recorded on
-// upstream.
+// upstream. Only the known misses may differ.
 
 import t from 'tap'
 import { Probes } from '../compare/faults/experiment.js'
 import { SimulatedPlane } from '../compare/faults/planes/simulator.js'
 import { batches } from '../compare/pace/operations.js'
-import { closeShareMin, isClose, readTimes } from '../compare/pace/recording.js'
+import { isClose, readTimes } from '../compare/pace/recording.js'
 import { isLong } from '../support/long.js'
 
-t.test('ordinary operations take as long as on upstream', async t => {
-  const upstream = readTimes().seconds
-  const times = []
-  for (const batch of isLong ? batches : batches.slice(0, 1))
-    times.push(...Object.entries(await Probes.run(batch, new SimulatedPlane(batch, 1))))
-  const missed = times.filter(([name, { seconds }]) => !isClose(seconds, upstream[name]))
-  t.ok(times.length - missed.length >= closeShareMin * times.length, `the misses are ${JSON.stringify(missed)}`)
-})
+/** The simulator is too fast in each of these, whose pace no rate limit or delay sets alone. */
+const knownMisses = [
+  'roll DaemonSet 25',
+  'roll StatefulSet 29',
+  'delete the namespace of Deployment 35',
+  'delete the namespace of Deployment 276',
+  'create Pod 68',
+  'create Job 5',
+  'create Deployment 116',
+  'scale up StatefulSet 7',
+  'drain StatefulSet 8',
+  'drain StatefulSet 418',
+  'drain ReplicaSet 135'
+]
+
+const upstream = readTimes().seconds
+
+for (const batch of isLong ? batches : batches.slice(0, 1))
+  t.test(`the operations of ${batch.name} take as long as on upstream`, async t => {
+    for (const [name, { seconds }] of Object.entries(await Probes.run(batch, new SimulatedPlane(batch, 1)))) {
+      if (knownMisses.some(miss => name === `${batch.name}: ${miss}`)) continue
+      t.ok(isClose(seconds, upstream[name]), `${name} takes ${seconds} s, and ${upstream[name]} s on upstream`)
+    }
+  })
