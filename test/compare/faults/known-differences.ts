@@ -2,7 +2,6 @@
 
 export const knownDifferences: readonly string[] = [
   'API server, partition: a new pod is bound',
-  'both controller-managers, kill: deletions finish after their return',
   'control machine, kill: a new Deployment is ready',
   'controller-manager, partition: waiting work is done',
   'kubelet, restart after changes: a pod whose node selector no longer matches',
