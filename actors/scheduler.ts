@@ -66,11 +66,13 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
     const settings = parseSettings(args)
     const { profiles, backOff } = settings
     const startsFromCache = !gatesOf(args.gates).has('WatchListClient')
+    // A configured burst has no effect without a rate, so it brings back the one that the arguments may lift.
+    const configuredLimit = { ...(settings.rateLimit.burst !== undefined && rateLimitDefault), ...settings.rateLimit }
     const client = new ApiClient(ctx, {
       apiservers: args.apiservers,
       fieldManager: 'kube-scheduler',
       startsFromCache,
-      timing: { ...rateLimitDefault, ...args.client, ...settings.rateLimit },
+      timing: { ...rateLimitDefault, ...args.client, ...configuredLimit },
       throttling: { requests: new Holds(ctx, 'scheduler', 'requests') },
       keepsConnection: true
     })

@@ -13,11 +13,11 @@ const waitsOf = (cluster, target) =>
     .waiting.map(({ text }) => text)
     .join('\n')
 
-function createReplicaSet(cluster, replicas, podSpec = {}) {
-  const labels = { app: 'web' }
-  const template = { ...podOf('web', podSpec), metadata: { labels } }
+function createReplicaSet(cluster, replicas, name = 'web') {
+  const labels = { app: name }
+  const template = { ...podOf(name), metadata: { labels } }
   const spec = { replicas, selector: { matchLabels: labels }, template }
-  cluster.request('POST', replicaSets, { metadata: { name: 'web' }, spec })
+  cluster.request('POST', replicaSets, { metadata: { name }, spec })
 }
 
 for (const [options, secondsMin, secondsMax] of [
@@ -25,6 +25,7 @@ for (const [options, secondsMin, secondsMax] of [
   [{ kubeApiQps: 5 }, 14, 20],
   [{ kubeApiBurst: 200 }, 0, 0.6],
   [{ timing: 'quick' }, 0, 0.6],
+  [{ timing: 'quick', kubeApiBurst: 30 }, 3.5, 5],
   [{ timing: 'quick', kubeApiQps: 20 }, 3.5, 5]
 ])
   t.test(`with ${JSON.stringify(options)}, 100 pods are created in ${secondsMin} to ${secondsMax} s`, async t => {
@@ -88,3 +89,52 @@ for (const [timing, secondsMin, secondsMax] of [
     const seconds = cluster.until('it is gone', () => !cluster.try('GET', '/api/v1/namespaces/gone').ok)
     t.ok(seconds >= secondsMin && seconds <= secondsMax, `it takes ${seconds} s`)
   })
+
+t.test('a burst in the configuration of the scheduler limits it with quick timing too', async t => {
+  const kind = { apiVersion: 'kubescheduler.config.k8s.io/v1', kind: 'KubeSchedulerConfiguration' }
+  const cluster = start({
+    nodes: 1,
+    timing: 'quick',
+    schedulerConfiguration: { ...kind, clientConnection: { burst: 1 } }
+  })
+  createReplicaSet(cluster, 100)
+  const boundCount = () => podsOf(cluster).filter(({ spec }) => spec.nodeName).length
+  const seconds = cluster.until('all pods are bound', () => boundCount() === 100)
+  t.ok(seconds >= 1.9, `it takes ${seconds} s`)
+})
+
+for (const [concurrentReplicasetSyncs, hasPod] of [
+  [1, false],
+  [2, true]
+])
+  t.test(
+    `with ${concurrentReplicasetSyncs} as the number of workers, a ReplicaSet ${hasPod ? 'passes' : 'waits for'} a large one`,
+    async t => {
+      const cluster = start({ schedulers: 0, concurrentReplicasetSyncs })
+      createReplicaSet(cluster, 200)
+      createReplicaSet(cluster, 1, 'small')
+      cluster.wait(5)
+      t.equal(
+        podsOf(cluster).some(({ metadata }) => metadata.labels.app === 'small'),
+        hasPod
+      )
+    }
+  )
+
+for (const [nodeEvictionRate, isTainted] of [
+  [0.1, true],
+  [0, false]
+])
+  t.test(
+    `with an eviction rate of ${nodeEvictionRate}, a dead node gets ${isTainted ? 'a' : 'no'} NoExecute taint`,
+    async t => {
+      const cluster = start({ nodes: 2, nodeEvictionRate })
+      cluster.wait(10)
+      cluster.inject('kill', 'worker-1', { stayDown: true })
+      cluster.wait(80)
+      t.equal(
+        cluster.get('/api/v1/nodes/worker-1').spec.taints.some(({ effect }) => effect === 'NoExecute'),
+        isTainted
+      )
+    }
+  )

@@ -9,7 +9,7 @@ import { familyOf } from '../../runtime/std/index.js'
 import type { ChildSpec } from '../../runtime/supervisor/index.js'
 import type { ControllerOptions } from '../controllers/index.js'
 import { withGateDefaults } from '../feature-gates/index.js'
-import { pickManagerFlags } from '../manager-flags/index.js'
+import { managerFlags, pickManagerFlags } from '../manager-flags/index.js'
 import { clusterDnsIndex, dnsActor, standInLabel } from '../names/index.js'
 import {
   apiserverAddress,
@@ -251,6 +251,8 @@ function controllerManagerArgs(config: ClusterConfig, environment: ClusterEnviro
   const options: Partial<ControllerOptions> = {
     ...timingOf(config).controllers,
     ...nodeTiming(config),
+    // A burst has no effect without a rate, so it brings back the one that quick timing lifts.
+    ...(config.kubeApiBurst !== undefined && { kubeApiQps: managerFlags.kubeApiQps.default }),
     ...pickManagerFlags(config),
     gates: withGateDefaults(config),
     // A cluster without nodes has no pod network.
