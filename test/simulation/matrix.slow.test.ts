@@ -3,24 +3,26 @@
 
 import t from 'tap'
 import { Probes } from '../compare/faults/experiment.js'
-import { columns, needsPrograms } from '../compare/faults/matrix/columns.js'
+import { needsPrograms } from '../compare/faults/matrix/columns.js'
 import { columnResultsOf, judgeColumn } from '../compare/faults/matrix/judge-column.js'
 import { isKnownDifference } from '../compare/faults/matrix/known-differences.js'
 import { isRecorded } from '../compare/faults/matrix/recording.js'
 import { experimentOf } from '../compare/faults/matrix/run-column.js'
-import { isSealed } from '../compare/faults/matrix/sealed.js'
+import { isSealed, sealedColumns } from '../compare/faults/matrix/sealed.js'
+import { sheetColumns } from '../compare/faults/matrix/sheets.js'
 import { SimulatedPlane } from '../compare/faults/planes/simulator.js'
 
+const open = sheetColumns.filter(({ name }) => !sealedColumns.includes(name))
 const results = new Map()
 
 t.setTimeout(600_000)
 
 // The column without a fault comes first, because the others are compared with it.
-for (const column of columns.filter(column => isRecorded(column) && !needsPrograms(column)))
-  t.test(`workloads behave as on upstream: ${column.name}`, async t => {
+for (const column of open.filter(column => isRecorded(column) && !needsPrograms(column)))
+  t.test(`workloads behave as on upstream: ${column.id}`, async t => {
     const experiment = experimentOf(column)
     const run = await Probes.run(experiment, new SimulatedPlane(experiment, 1))
-    results.set(column.name, columnResultsOf(column.name, run))
+    results.set(column.id, columnResultsOf(column.id, run))
     const cells = judgeColumn(column, results, true).filter(
       cell => !isSealed(cell) && !isKnownDifference(cell, 'simulator')
     )

@@ -5,12 +5,12 @@ import { rerunInOwnNetwork } from '../../../build/emulated-machines/index.js'
 import { batches } from '../pace/operations.js'
 import { Probes } from './experiment.js'
 import { experiments } from './experiments/index.js'
-import { columns } from './matrix/columns.js'
 import { experimentOf } from './matrix/run-column.js'
+import { sheetColumns } from './matrix/sheets.js'
 import { UpstreamPlane } from './planes/upstream.js'
 
 rerunInOwnNetwork()
-const experiment = [...experiments, ...columns.map(experimentOf), ...batches].find(
+const experiment = [...experiments, ...sheetColumns.map(experimentOf), ...batches].find(
   ({ name }) => name === process.argv[2]
 )
 const results = await Probes.run(experiment, new UpstreamPlane(experiment), () => console.log('started'))

@@ -65,7 +65,16 @@ export const columns: readonly Column[] = [
     name: 'node partitioned, manager restarted',
     faults: [partition],
     laterFaults: on('restart', 'control-0/controller-manager')
-  }
+  },
+  {
+    name: 'API servers killed, node rebooted',
+    faults: on('kill', ...both('apiserver')),
+    laterFaults: [{ action: 'reboot', target: victim }]
+  },
+  { name: 'leading manager stopped', faults: on('stop', 'control-0/controller-manager') },
+  { name: 'leading scheduler restarted', faults: on('restart', 'control-0/scheduler') },
+  { name: 'store leader paused', faults: on('pause', 'control-2/store') },
+  { name: 'store quorum paused', faults: on('pause', ...followers) }
 ]
 
 /** In the simulator, containers live in the kubelet, and there is no runtime that could fail. */

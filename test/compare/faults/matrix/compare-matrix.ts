@@ -1,11 +1,11 @@
 // Runs the matrix on kabuki, and prints the cells that differ from upstream's recorded runs. It fails if one of them
 // is not a known difference.
 //
-// - `--only REGEXP` selects columns by name, and `--jobs` says how many clusters run at a time.
+// - `--only REGEXP` selects columns by `SHEET/NAME`, and `--jobs` says how many clusters run at a time.
 // - `--sim` runs kabuki in the simulator, with `--seed`.
 // - `--record` runs upstream instead of kabuki, until each column has `--runs` recorded runs. To record a column anew,
 // delete its file.
-// - `--sealed` reports the cells that were held back, instead of the others.
+// - `--sealed` runs and reports the cells that are held back, instead of the others.
 // - `--cache FOLDER` keeps kabuki's results, and runs only the columns that it lacks.
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -17,12 +17,13 @@ import { ThreadsPlane } from '../planes/threads.js'
 import { upstreamPrograms } from '../planes/upstream-commands.js'
 import { requireUpstream, runOnUpstream } from '../record-upstream.js'
 import { type Runner, runAll } from '../run-all.js'
-import { baseline, type Column, columns, needsPrograms } from './columns.js'
+import { baseline, needsPrograms } from './columns.js'
 import { type Cell, columnResultsOf, judgeColumn } from './judge-column.js'
 import { isKnownDifference } from './known-differences.js'
 import { type ColumnResults, isRecorded, readRuns, runsMin, writeRuns } from './recording.js'
 import { experimentOf } from './run-column.js'
 import { isSealed } from './sealed.js'
+import { type SheetColumn, sheetColumns } from './sheets.js'
 
 const options = {
   only: { type: 'string', default: '' },
@@ -35,10 +36,10 @@ const options = {
   sealed: { type: 'boolean', default: false }
 } as const
 
-function record(selected: readonly Column[], jobs: number, runs: number): Promise<boolean> {
+function record(selected: readonly SheetColumn[], jobs: number, runs: number): Promise<boolean> {
   const programs = requireUpstream(upstreamPrograms.filter(program => program !== 'etcdutl'))
   const onUpstream: Runner = ({ name }, onStarted) => runOnUpstream(name, onStarted)
-  const missing = selected.flatMap(column => Array.from({ length: runs - readRuns(column.name).length }, () => column))
+  const missing = selected.flatMap(column => Array.from({ length: runs - readRuns(column.id).length }, () => column))
   return runAll(missing.map(experimentOf), jobs, onUpstream, ({ name }, results) => {
     writeRuns(name, [...readRuns(name), columnResultsOf(name, results)], programs)
     console.log(`ran on upstream: ${name}`)
@@ -49,7 +50,7 @@ function withCache(folder: string | undefined, run: Runner): Runner {
   if (folder === undefined) return run
   mkdirSync(folder, { recursive: true })
   return async (experiment, onStarted) => {
-    const file = join(folder, `${experiment.name}.json`)
+    const file = join(folder, `${encodeURIComponent(experiment.name)}.json`)
     if (!existsSync(file)) writeFileSync(file, JSON.stringify(await run(experiment, onStarted)))
     return JSON.parse(readFileSync(file, 'utf8'))
   }
@@ -73,29 +74,33 @@ function report(cells: readonly Cell[], host: 'simulator' | 'threads'): boolean 
   return unknown.length === 0
 }
 
+const hasCells = ({ name, rows }: SheetColumn, sealed: boolean): boolean =>
+  rows.some(row => isSealed({ row: row.name, column: name }) === sealed)
+
 export async function compareMatrix(args: string[]): Promise<boolean> {
   const { values } = parseArgs({ args, options })
   const jobs = Number(values.jobs)
   if (!(jobs >= 1)) throw new Error('--jobs takes a positive number')
-  const selected = columns.filter(
-    column => new RegExp(values.only).test(column.name) && !(values.sim && needsPrograms(column))
-  )
+  const matching = sheetColumns.filter(({ id }) => new RegExp(values.only).test(id))
+  if (values.record) return record(matching, jobs, Number(values.runs))
+  const selected = matching
+    .filter(column => !(values.sim && needsPrograms(column)))
+    .filter(column => hasCells(column, values.sealed))
   if (selected.length === 0) throw new Error('no column is selected')
-  if (values.record) return record(selected, jobs, Number(values.runs))
   const recorded = selected.filter(isRecorded)
-  for (const { name } of selected.filter(column => !isRecorded(column))) console.log(`not recorded twice: ${name}`)
+  for (const { id } of selected.filter(column => !isRecorded(column))) console.log(`not recorded twice: ${id}`)
   const onKabuki: Runner = (experiment, onStarted) => {
     const plane = values.sim ? new SimulatedPlane(experiment, Number(values.seed)) : new ThreadsPlane(experiment)
     return Probes.run(experiment, plane, onStarted)
   }
   const results = new Map<string, ColumnResults>()
-  const experiments = [...new Set([columns[0], ...recorded])].map(experimentOf)
+  const needed = new Set(recorded.flatMap(({ id, baselineId }) => [id, baselineId]))
+  const experiments = sheetColumns.filter(({ id }) => needed.has(id)).map(experimentOf)
   const hasRun = await runAll(experiments, jobs, withCache(values.cache, onKabuki), ({ name }, columnResults) => {
     results.set(name, columnResultsOf(name, columnResults))
   })
-  if (!results.has(baseline)) return false
   const cells = recorded
-    .filter(({ name }) => results.has(name))
+    .filter(({ id, baselineId }) => results.has(id) && results.has(baselineId))
     .flatMap(column => judgeColumn(column, results, values.sim))
   const reported = cells.filter(cell => isSealed(cell) === values.sealed)
   return report(reported, values.sim ? 'simulator' : 'threads') && hasRun && recorded.length === selected.length

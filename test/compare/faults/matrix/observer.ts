@@ -3,7 +3,7 @@
 
 import type { Probes } from '../experiment.js'
 import { pathOf } from './paths.js'
-import { nodeRow } from './rows.js'
+import { nodeRow } from './row.js'
 
 /** The time of each fact in seconds since the fault's start, or null if only its presence counts. */
 export type Facts = Record<string, number | null>
@@ -53,7 +53,17 @@ const statesOf = {
   jobs: job => conditionsOf(job, 'Complete', 'Failed', 'FailureTarget'),
   endpoints: ({ subsets = [] }) => [`ready=${subsets.flatMap(({ addresses = [] }) => addresses).length}`],
   persistentvolumeclaims: ({ status }) => [`phase=${status.phase}`],
+  customresourcedefinitions: ({ status }) =>
+    (status?.conditions ?? []).flatMap(({ type, reason }) =>
+      reason === 'InstanceDeletionFailed' ? `${type}=${reason}` : []
+    ),
   events: () => []
+}
+
+function rowOf(resource: string, { metadata, spec }): string {
+  if (resource === 'nodes') return nodeRow
+  if (resource === 'customresourcedefinitions') return spec.group.split('.')[0]
+  return metadata.namespace ?? metadata.name
 }
 
 /** What a new object begins with is no change. */
@@ -114,12 +124,12 @@ export class Observer {
   }
 
   #see(resource: string, object, isDeleted: boolean): void {
-    const { uid, name, namespace = name, deletionTimestamp } = object.metadata
+    const { uid, deletionTimestamp } = object.metadata
     const known = this.#states.get(uid)
     const states = [...statesOf[resource](object), ...(deletionTimestamp === undefined ? [] : ['terminating'])]
     if (isDeleted) this.#states.delete(uid)
     else this.#states.set(uid, { resource, object, states })
-    const row = resource === 'nodes' ? nodeRow : namespace
+    const row = rowOf(resource, object)
     if (resource === 'events') {
       const isRepeated = known !== undefined && countOf(object) > countOf(known.object)
       const fact = `${eventPrefix}${object.involvedObject.kind} ${object.reason}`

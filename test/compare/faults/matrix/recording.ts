@@ -11,11 +11,11 @@ export type ColumnResults = Record<string, Facts>
 export const runsMin = 2
 
 const folder = new URL('../../../../../test/compare/faults/matrix/upstream/', import.meta.url)
-const fileOf = (column: string) => new URL(`${column.toLowerCase().replace(/\W+/g, '-')}.txt`, folder)
+const fileOf = (id: string) => new URL(`${id.toLowerCase().replace(/[^\w/]+/g, '-')}.txt`, folder)
 
-export function readRuns(column: string): ColumnResults[] {
-  if (!existsSync(fileOf(column))) return []
-  const [heading, ...lines] = readFileSync(fileOf(column), 'utf8').trimEnd().split('\n')
+export function readRuns(id: string): ColumnResults[] {
+  if (!existsSync(fileOf(id))) return []
+  const [heading, ...lines] = readFileSync(fileOf(id), 'utf8').trimEnd().split('\n')
   const runs = Array.from({ length: Number.parseInt(heading, 10) }, (): ColumnResults => ({}))
   for (const line of lines) {
     const [row, ...facts] = line.split(' | ')
@@ -25,7 +25,7 @@ export function readRuns(column: string): ColumnResults[] {
   return runs
 }
 
-export const isRecorded = ({ name }: { readonly name: string }): boolean => readRuns(name).length >= runsMin
+export const isRecorded = ({ id }: { readonly id: string }): boolean => readRuns(id).length >= runsMin
 
 function parseFact(text: string, run: number): [string, number | null][] {
   const [fact, times] = text.split(' @')
@@ -36,13 +36,13 @@ function parseFact(text: string, run: number): [string, number | null][] {
 export const formatTimes = (runs: readonly Facts[], fact: string): string =>
   runs.map(facts => (fact in facts ? (facts[fact] ?? '+') : '-')).join(',')
 
-export function writeRuns(column: string, runs: readonly ColumnResults[], programs: readonly string[]): void {
+export function writeRuns(id: string, runs: readonly ColumnResults[], programs: readonly string[]): void {
   const lineOf = (row: string): string => {
     const cells = runs.map(run => run[row])
     const facts = new Set(cells.flatMap(Object.keys))
     return [row, ...[...facts].map(fact => `${fact} @${formatTimes(cells, fact)}`)].join(' | ')
   }
-  mkdirSync(folder, { recursive: true })
+  mkdirSync(new URL('.', fileOf(id)), { recursive: true })
   const heading = `${runs.length} runs of ${programs.join(', ')}`
-  writeFileSync(fileOf(column), `${[heading, ...Object.keys(runs[0]).map(lineOf)].join('\n')}\n`)
+  writeFileSync(fileOf(id), `${[heading, ...Object.keys(runs[0]).map(lineOf)].join('\n')}\n`)
 }

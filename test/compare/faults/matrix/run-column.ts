@@ -6,7 +6,8 @@ import { type Column, defaultDurationS, laterS, recoveryS } from './columns.js'
 import { bystander, ObjectBuilder, victim } from './objects.js'
 import { Observer } from './observer.js'
 import { pathOf } from './paths.js'
-import { firstStepS, rows, type Step } from './rows.js'
+import { firstStepS, type Row, type Step } from './row.js'
+import type { SheetColumn } from './sheets.js'
 
 const webhookConfigurations = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations'
 const stepTimeoutS = 20
@@ -34,11 +35,12 @@ async function perform(probe: Probes, { row, step }: RowStep) {
   if (status !== 200) return status
   const pods = body.items.filter(({ metadata }) => metadata.deletionTimestamp === undefined)
   const [oldest] = pods.sort((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp))
+  if (oldest === undefined) return 404
   const { name } = oldest.metadata
   return send('POST', `pods/${name}/eviction`, { apiVersion: 'policy/v1', kind: 'Eviction', ...named(name) })
 }
 
-async function setUp(probe: Probes, steps: readonly RowStep[]): Promise<void> {
+async function setUp(probe: Probes, rows: readonly Row[], steps: readonly RowStep[]): Promise<void> {
   for (const { name } of rows) await probe.request('POST', '/api/v1/namespaces', named(name))
   for (const { name } of rows)
     await probe.require('a service account exists', () => probe.get(pathOf('serviceaccounts/default', name)))
@@ -46,7 +48,7 @@ async function setUp(probe: Probes, steps: readonly RowStep[]): Promise<void> {
   for (const rowStep of steps.filter(({ step }) => step.atS === 'before')) {
     if (podOwners.includes(rowStep.step.create)) readyPodCount += rowStep.step.body.spec.replicas ?? 1
     const status = await perform(probe, rowStep)
-    if (status !== 201) throw new Error(`the row ${rowStep.row} could not be set up: ${status}`)
+    if (!(Number(status) < 300)) throw new Error(`the row ${rowStep.row} could not be set up: ${status}`)
   }
   const readyPods = async () =>
     (await probe.list(pathOf('pods'))).filter(pod => pod.metadata.namespace !== 'default' && isReady(pod))
@@ -72,14 +74,14 @@ async function webhookOf({ plane }: Probes, type: Column['webhook']) {
   return { ...common, failurePolicy: 'Ignore', timeoutSeconds: 12, clientConfig: await plane.startHangingServer() }
 }
 
-async function runColumn(probe: Probes, column: Column): Promise<void> {
+async function runColumn(probe: Probes, column: SheetColumn): Promise<void> {
   const { plane } = probe
-  const { faults = [], laterFaults = [], durationS = defaultDurationS } = column
+  const { rows, faults = [], laterFaults = [], durationS = defaultDurationS } = column
   const build = new ObjectBuilder(plane)
   const steps = rows.flatMap(row => row.steps(build).map(step => ({ row: row.name, step })))
   const webhook = column.webhook && (await webhookOf(probe, column.webhook))
   await pullImage(probe, build)
-  await setUp(probe, steps)
+  await setUp(probe, rows, steps)
   const observer = new Observer(probe)
   const startS = plane.nowS() - firstStepS
   const at = (seconds: number) => plane.sleep(Math.max(0, startS + seconds - plane.nowS()))
@@ -117,8 +119,8 @@ async function runColumn(probe: Probes, column: Column): Promise<void> {
   for (const { name } of rows) probe.record(name, observer.facts.get(name) ?? {})
 }
 
-export const experimentOf = (column: Column): Experiment => ({
-  name: column.name,
+export const experimentOf = (column: SheetColumn): Experiment => ({
+  name: column.id,
   nodes: 2,
   run: probe => runColumn(probe, column)
 })

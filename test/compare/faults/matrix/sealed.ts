@@ -1,20 +1,13 @@
-// A fifth of the rows and of the columns, drawn at random before any difference was looked at or fixed.
+// These rows and columns were drawn at random from `candidates.md`. kabuki is not tuned on them.
 
-const sealedRows: readonly string[] = [
-  'awaits-volume',
-  'crash-with-volume',
-  'daemon-update',
-  'drain',
-  'foreground-deletion',
-  'recreate',
-  'scale-up'
-]
-const sealedColumns: readonly string[] = [
-  'all disks slow',
-  'kubelet restarted',
-  'leading manager paused',
-  'node partitioned',
-  'one disk slow'
+const sealedRows: readonly string[] = ['indexed-job', 'job-on-failure', 'preemption', 'scale-down', 'stateful-scale-up']
+
+export const sealedColumns: readonly string[] = [
+  'API servers killed, node rebooted',
+  'leading manager stopped',
+  'leading scheduler restarted',
+  'store leader paused',
+  'store quorum paused'
 ]
 
 export const isSealed = ({ row, column }: { readonly row: string; readonly column: string }): boolean =>

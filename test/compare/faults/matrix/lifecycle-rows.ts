@@ -1,49 +1,24 @@
-// The rows of the matrix. Each is a workload at some moment of its life, in a namespace that has the row's name.
-//
-// Times are seconds from the fault's start. The starts of pods are spread out, and end well before the fault, because
-// upstream starts them slowly.
+// These rows catch pods and workloads at each moment of their lives. The starts of pods are spread out, and end well
+// before the fault, because upstream starts them slowly.
 
 import {
   budget,
   configMap,
   mountsConfigMap,
   newTemplate,
-  type ObjectBuilder,
   secret,
   service,
   sleepsBefore,
   usesSecret,
   victim
 } from './objects.js'
+import { create, nodeRow, patch, type Row, remove } from './row.js'
 
-export type Step = { readonly atS: number | 'before' } & (
-  | { readonly create: string; readonly body: object }
-  | { readonly patch: string; readonly body: object }
-  | { readonly delete: string; readonly body?: object }
-  /** Evicts the first pod that is not being deleted. */
-  | { readonly evict: true }
-)
-
-export interface Row {
-  readonly name: string
-  /** The simulator cannot run this row, because its init containers exit at once. */
-  readonly needsPrograms?: true
-  /** The pods of the steps `before` are ready when the timed steps begin. */
-  steps(build: ObjectBuilder): Step[]
-}
-
-/** The row that observes the Nodes. It has no objects of its own. */
-export const nodeRow = 'nodes'
-export const firstStepS = -48
-
-const create = (atS: Step['atS'], resource: string, body: object): Step => ({ atS, create: resource, body })
-const patch = (atS: number, resource: string, body: object): Step => ({ atS, patch: resource, body })
-const remove = (atS: number, resource: string, body?: object): Step => ({ atS, delete: resource, body })
 const crashes = { runS: 70, exitCode: 1 }
 const stopsSlowly = { container: sleepsBefore('preStop', 30), spec: { terminationGracePeriodSeconds: 45 } }
 const volume = { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], storageClassName: 'manual' }
 
-export const rows: readonly Row[] = [
+export const lifecycleRows: readonly Row[] = [
   { name: nodeRow, steps: () => [] },
   { name: 'running', steps: build => [create('before', 'pods', build.pod())] },
   { name: 'short-toleration', steps: build => [create('before', 'pods', build.pod({ isMovable: true }))] },
