@@ -6,6 +6,7 @@
 
 import { type HttpRequest, httpPort } from '../../io/http/index.js'
 import {
+  delay,
   type Flow,
   type FlowHandle,
   failIndefinitely,
@@ -30,6 +31,7 @@ import { type ApiServerComponents, createComponents } from './component-wiring.j
 import type { NameServer, ServerContext, ServerProtocol, ServerTimer } from './context/actor-protocol.js'
 import type { ApiFaults, ApiRule } from './context/api-fault-rule.js'
 import type { LoopbackClient } from './context/loopback.js'
+import { CrdFinalizer } from './crd/crd-finalizer.js'
 import { CrdReconciler } from './crd/crd-reconciler.js'
 import { requestFaults } from './faults/request-faults.js'
 import { applyWatchFaults } from './faults/watch-faults.js'
@@ -96,13 +98,17 @@ export class ApiServer {
     const { catalogue, cache, store } = this.components.storage
     catalogue.subscribe(({ removed }) => this.#endWatchesOf(removed))
     this.#defaults = new DefaultObjects(this.components.bootstrap, this.#send)
-    const crds = new CrdReconciler(this.components.registry, (method, path, body) =>
+    const { registry, aggregation } = this.components
+    const crds = new CrdReconciler(registry, this.#sendMerge)
+    const crdFinalizer = new CrdFinalizer(registry, (method, path, body) =>
       this.#loopbackRequest(method, path, body, patchTypes.merge)
     )
-    new AvailabilityController(this.components.aggregation, (method, path, body) =>
-      this.#loopbackRequest(method, path, body, patchTypes.merge)
-    ).start()
-    cache.subscribe(customResourceDefinitionKind as unknown as Kind, cacher => crds.sync(cacher))
+    new AvailabilityController(aggregation, this.#sendMerge).start()
+    cache.subscribe(customResourceDefinitionKind as unknown as Kind, cacher => {
+      registry.definitions.sync(cacher)
+      crds.sync()
+      crdFinalizer.sync()
+    })
     cache.subscribe(eventKind as unknown as Kind, cacher => this.components.expiry.trimIfNeeded(cacher))
     const server = this
     this.#convertedWatches = new ConvertedWatches(this.components.registry, this.broadcast, () => this.#watchOutput)
@@ -149,11 +155,16 @@ export class ApiServer {
     })
   }
 
-  start(): void {
-    this.reflector.start()
+  start(warmUpMs = 0): void {
+    this.#ctx.run(this.#loadCache(warmUpMs))
     this.components.storage.transformer.start(() => this.reflector.requestReload())
     watchSettingsFiles(this.components.storage, this.components.authenticator, this.components.settings)
     this.#ctx.timer('bookmarks', 'monotonic', bookmarkEveryMs)
+  }
+
+  *#loadCache(warmUpMs: number): Flow<void> {
+    if (warmUpMs > 0) yield* delay(warmUpMs)
+    this.reflector.start()
   }
 
   /** Loads the generated schemas from the bytes of their resource file. */
@@ -220,21 +231,26 @@ export class ApiServer {
     yield* this.#defaults.write()
     new FlowControlReconciler(this.components.storage, this.#send).start()
     const { member, advertised } = this.#environment ?? {}
-    const sendMerge: LoopbackClient = (method, path, object) =>
-      this.#loopbackRequest(method, path, object, patchTypes.merge)
     if (member !== undefined && advertised !== undefined)
-      new RealNodeReconciler(this.components.storage, sendMerge, advertised).start()
+      new RealNodeReconciler(this.components.storage, this.#sendMerge, advertised).start()
   }
 
-  readonly #send: LoopbackClient = (method, path, object) =>
-    this.#loopbackRequest(method, path, object, patchTypes.apply);
+  readonly #send = this.#loopbackClient(patchTypes.apply)
+  readonly #sendMerge = this.#loopbackClient(patchTypes.merge)
+
+  #loopbackClient(patchType: string): LoopbackClient {
+    const server = this
+    return function* (method, path, object) {
+      return (yield* server.#loopbackRequest(method, path, object, patchType)).status
+    }
+  }
 
   *#loopbackRequest(
     method: ApiRequest['method'],
     path: string,
     object: object | undefined,
     patchType: string
-  ): Flow<number> {
+  ): Flow<ApiResponse> {
     const contentType = method === 'PATCH' ? patchType : 'application/json'
     const body = object === undefined ? new Uint8Array(0) : new TextEncoder().encode(JSON.stringify(object))
     const response = yield* this.request(
@@ -245,7 +261,7 @@ export class ApiServer {
     )
     const { status } = response as ApiResponse
     this.components.metrics.recordClientRequest(method, 'localhost', status)
-    return status
+    return response as ApiResponse
   }
 
   // HTTP --------------------------------------------------------------------------------------------

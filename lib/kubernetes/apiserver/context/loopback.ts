@@ -1,4 +1,5 @@
-// Defines the loopback requests that the apiserver sends to itself. They are authorized and admitted like any other.
+// Defines the loopback requests that the apiserver sends to itself. They are authorized and admitted like any other,
+// except for the deletion of a collection.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 

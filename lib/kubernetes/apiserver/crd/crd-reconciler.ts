@@ -1,160 +1,58 @@
-// Reconciles CustomResourceDefinitions. It finalizes a deleted CRD once all its objects are deleted, and accepts a
-// CRD's requested names once no other CRD uses them.
+// Accepts the requested names of a CustomResourceDefinition once no other CRD uses them.
 //
 // Every apiserver runs this reconciler through loopback requests. If another apiserver has already made a write, the
 // duplicate is rejected or is a no-op.
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
-import {
-  type CustomResourceDefinition,
-  cleanupFinalizer,
-  customResourceDefinitionKind,
-  type Kind,
-  updateAcceptedNames,
-  updateApprovalCondition,
-  withCondition
-} from '../../kinds/index.js'
-import { type Condition, formatTime } from '../../object/index.js'
+import { type CustomResourceDefinition, updateAcceptedNames, updateApprovalCondition } from '../../kinds/index.js'
+import { formatTime } from '../../object/index.js'
 import type { LoopbackClient } from '../context/loopback.js'
-import { awaitFreshCache, cachedEntry, entriesOf } from '../storage/cache-lookup.js'
-import type { CacheEntry } from '../storage/watch-cache/entry.js'
+import { awaitFreshCache } from '../storage/cache-lookup.js'
 import { freshTimeoutMs } from '../storage/watch-cache/reflector.js'
-import type { Cacher } from '../storage/watch-cache/watch-cache.js'
-import type { CrdReader, CrdSummary } from './crd-registry.js'
+import { type CrdReader, type CrdSummary, cachedCrd, crdStatusPath } from './crd-registry.js'
 
-const definitionsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 const initialBackoffMs = 20
-const backoffMsMax = 1000 // The backoff reaches this limit while finalizers block the deletion of objects.
-
-/** Naming and deletion have separate keys, because a CRD can be deleted while its names are being reconciled. */
-const taskKey = (uid: string, isDeleting: boolean): string => `${isDeleting ? 'empty' : 'name'} ${uid}`
+const backoffMsMax = 1000
 
 export class CrdReconciler {
   readonly #reader: CrdReader
   readonly #send: LoopbackClient
-  readonly #runningTasks = new Set<string>()
+  readonly #runningUids = new Set<string>()
 
   constructor(reader: CrdReader, send: LoopbackClient) {
     this.#reader = reader
     this.#send = send
   }
 
-  /** Updates the registry and starts any pending work. Call this whenever a CRD changes. */
-  sync(cacher: Cacher): void {
-    this.#reader.definitions.sync(cacher)
+  /** Call this whenever a CRD changes. */
+  sync(): void {
     for (const definition of this.#reader.definitions.all) {
-      const { isTerminating, hasCleanupFinalizer, hasUnacceptedNames } = definition
-      if (isTerminating ? hasCleanupFinalizer : hasUnacceptedNames) this.#start(definition, isTerminating)
+      const { uid, isTerminating, hasUnacceptedNames } = definition
+      if (isTerminating || !hasUnacceptedNames || this.#runningUids.has(uid)) continue
+      this.#runningUids.add(uid)
+      this.#reader.ctx.run(this.#reconcileNames(definition))
     }
   }
 
-  #start({ name, uid }: CrdSummary, isDeleting: boolean): void {
-    if (this.#runningTasks.has(taskKey(uid, isDeleting))) return
-    this.#runningTasks.add(taskKey(uid, isDeleting))
-    this.#reader.ctx.run(this.#runTask(name, uid, isDeleting))
-  }
-
-  *#runTask(name: string, uid: string, isDeleting: boolean): Flow<void> {
+  *#reconcileNames({ name, uid }: CrdSummary): Flow<void> {
     try {
-      yield* awaitFreshCache(this.#reader)
-      if (isDeleting) yield* this.#finalize(name, uid)
-      else yield* this.#reconcileNames(name)
+      for (let attempt = 0; !(yield* this.#writeStatus(name)); attempt++)
+        yield* sleep('monotonic', Math.min(backoffMsMax, initialBackoffMs * 4 ** attempt))
     } finally {
-      this.#runningTasks.delete(taskKey(uid, isDeleting))
+      this.#runningUids.delete(uid)
     }
   }
 
-  *#reconcileNames(name: string): Flow<void> {
-    for (let attempt = 0; ; attempt++) {
-      const definition = this.#read(name)
-      if (definition === undefined) return
-      const status = computeCrdStatus(this.#reader, definition)
-      if (status === definition.status || (yield* this.#patchStatus(definition, { status })) < 300) return
-      yield* sleep('monotonic', Math.min(backoffMsMax, initialBackoffMs * 4 ** attempt))
-      yield* awaitFreshCache(this.#reader)
-    }
+  /** Returns whether the status is up to date. The patch fails if the CRD has changed since it was read. */
+  *#writeStatus(name: string): Flow<boolean> {
+    yield* awaitFreshCache(this.#reader)
+    const definition = cachedCrd(this.#reader, name)
+    if (definition === undefined) return true
+    const status = computeCrdStatus(this.#reader, definition)
+    if (status === definition.status) return true
+    const { resourceVersion } = definition.metadata
+    return (yield* this.#send('PATCH', crdStatusPath(name), { metadata: { resourceVersion }, status })) < 300
   }
-
-  /** Deletes all objects of a CRD, and then removes the CRD's cleanup finalizer. */
-  *#finalize(name: string, uid: string): Flow<void> {
-    for (let attempt = 0; ; attempt++) {
-      const registered = this.#reader.definitions.get(name)
-      const definition = this.#read(name)
-      if (registered?.uid !== uid || !registered.hasCleanupFinalizer || definition === undefined) return
-      // Use the storage version, so that deleting the objects does not need a conversion webhook.
-      const kind =
-        registered.kinds.find(({ version, viewOf }) => viewOf?.kind.version === version) ?? registered.kinds[0]
-      const collectionPaths = kind === undefined ? [] : this.#nonEmptyCollectionPaths(kind)
-      if (collectionPaths.length === 0) {
-        const finalizers = (definition.metadata.finalizers ?? []).filter(finalizer => finalizer !== cleanupFinalizer)
-        const status = yield* this.#patchStatus(definition, {
-          metadata: { finalizers },
-          status: this.#statusWithCondition(definition, kind === undefined ? neverEstablished : deletionCompleted)
-        })
-        if (status < 300 || status === 404) return
-      }
-      if (attempt === 2)
-        yield* this.#patchStatus(definition, { status: this.#statusWithCondition(definition, deletionInProgress) })
-      for (const path of collectionPaths) yield* this.#send('DELETE', path)
-      yield* sleep('monotonic', Math.min(backoffMsMax, initialBackoffMs * 4 ** attempt))
-      yield* awaitFreshCache(this.#reader)
-    }
-  }
-
-  /** Returns the URL paths of the kind's collections that still contain objects, one per namespace. */
-  #nonEmptyCollectionPaths(kind: Kind): string[] {
-    const { stored, prefix } = this.#reader.catalogue.of(kind)
-    const namespaceOf = ({ key }: CacheEntry): string =>
-      kind.namespaced ? key.slice(prefix.length, key.lastIndexOf('/')) : ''
-    const namespaces = new Set(entriesOf(this.#reader, stored).map(namespaceOf))
-    const root = `/apis/${kind.group}/${kind.version}`
-    return [...namespaces].map(namespace =>
-      namespace === '' ? `${root}/${kind.plural}` : `${root}/namespaces/${namespace}/${kind.plural}`
-    )
-  }
-
-  #statusWithCondition(
-    { status = {} }: CustomResourceDefinition,
-    condition: Condition
-  ): CustomResourceDefinition['status'] {
-    return withCondition(status, condition, formatTime(this.#reader.ctx.clusterMs))
-  }
-
-  #read(name: string): CustomResourceDefinition | undefined {
-    const entry = cachedEntry(this.#reader, customResourceDefinitionKind as unknown as Kind, name)
-    return entry?.object() as CustomResourceDefinition | undefined
-  }
-
-  /** The patch includes the `resourceVersion`, so it fails if the CRD has changed since it was read. */
-  #patchStatus(
-    { metadata }: CustomResourceDefinition,
-    change: { readonly metadata?: object; readonly status: unknown }
-  ): Flow<number> {
-    const { name = '', resourceVersion } = metadata
-    return this.#send('PATCH', `${definitionsPath}/${name}/status`, {
-      ...change,
-      metadata: { ...change.metadata, resourceVersion }
-    })
-  }
-}
-
-const deletionInProgress: Condition = {
-  type: 'Terminating',
-  status: 'True',
-  reason: 'InstanceDeletionInProgress',
-  message: 'CustomResource deletion is in progress'
-}
-const deletionCompleted: Condition = {
-  type: 'Terminating',
-  status: 'False',
-  reason: 'InstanceDeletionCompleted',
-  message: 'removed all instances'
-}
-const neverEstablished: Condition = {
-  type: 'Terminating',
-  status: 'False',
-  reason: 'NeverEstablished',
-  message: 'resource was never established'
 }
 
 /**

@@ -9,12 +9,14 @@ import {
   type CustomResourceDefinition,
   cleanupFinalizer,
   customKinds,
+  customResourceDefinitionKind,
   isServed,
   type Kind,
   servedVersions
 } from '../../kinds/index.js'
 import { findCondition } from '../../object/index.js'
 import type { Catalogue } from '../resources/catalogue.js'
+import { cachedEntry } from '../storage/cache-lookup.js'
 import type { CacheReader } from '../storage/storage-dependencies.js'
 import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
@@ -25,6 +27,7 @@ type Names = NonNullable<CustomResourceDefinition['spec']['names']>
 export interface CrdSummary {
   readonly name: string
   readonly uid: string
+  readonly generation: number | undefined
   readonly group: string
   /** The CRD's key in the store, and the revision at which it was read. */
   readonly key: string
@@ -45,6 +48,15 @@ export interface CrdSummary {
 export interface CrdReader extends CacheReader {
   readonly definitions: CrdRegistry
 }
+
+/** Returns a whole CRD, with its schemas. */
+export function cachedCrd(reader: CacheReader, name: string): CustomResourceDefinition | undefined {
+  const entry = cachedEntry(reader, customResourceDefinitionKind as unknown as Kind, name)
+  return entry?.object() as CustomResourceDefinition | undefined
+}
+
+export const crdStatusPath = (name: string): string =>
+  `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${name}/status`
 
 interface CachedCrd extends CrdSummary {
   /** Identifies the inputs from which `kinds` was built. The kinds are rebuilt only when this value changes. */
@@ -123,6 +135,7 @@ export class CrdRegistry {
     return {
       name,
       uid,
+      generation,
       group: spec.group ?? '',
       key: entry.key,
       revision: entry.revision,
