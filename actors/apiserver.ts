@@ -42,6 +42,10 @@ export interface ApiserverArgs
   readonly gates?: GateConfig
   /** The fault rules that are active when this incarnation starts. The supervisor sets this. */
   readonly faults?: ApiFaults
+  /** The number of this restart, which the supervisor sets. */
+  readonly restarts?: number
+  /** After a restart, the server loads its cache only after this time. */
+  readonly warmUpMs?: number
 }
 
 interface ApiserverState {
@@ -74,7 +78,7 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
       signingKeyPem,
       clientCaPem
     })
-    server.start()
+    server.start(args.restarts === undefined ? 0 : args.warmUpMs)
     if (args.faults !== undefined) server.setFaults(args.faults)
     ctx.timer('expiry', 'cluster', expireEveryMs)
     return { server, startup: ctx.run(runApiServerStartup(ctx, server, args)) }

@@ -95,6 +95,7 @@ export const supervisorOf = (
     placed: (_ctx, { placements }, { actor }) => placements.addressesOf(actor)
   },
   timers: { restart: (_ctx, { children }) => children.startDue() },
+  delays: (_ctx, { children }) => children.delays(),
   down: (_ctx, { children }, address, reason) => children.handleDeath(address, reason),
   stopping: (_ctx, { children }, reason) => children.stop(reason)
 })

@@ -30,7 +30,8 @@ export {
   type FaultHost,
   type HostAction,
   needsRunningTarget,
-  type PodAction
+  type PodAction,
+  restartMsMax
 } from './injector-backend-interface.js'
 export { performOnPod } from './kill-or-pause-pod.js'
 export { volumeConditionOf } from './kinds/disk-faults.js'

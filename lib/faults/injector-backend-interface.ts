@@ -54,6 +54,9 @@ export interface PodAction {
   readonly pod: { readonly namespace: string; readonly name: string; readonly container?: string }
 }
 
+/** How long an action waits for a target that is restarting. */
+export const restartMsMax = 10_000
+
 /** Returns whether an action needs a running target to have its full effect. */
 export const needsRunningTarget = (
   action: HostAction

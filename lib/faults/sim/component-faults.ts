@@ -19,7 +19,7 @@ import {
 } from '../index.js'
 import { supervisorOf } from './cluster-spec.js'
 
-type KillAction = Extract<HostAction, { readonly act: 'kill' }>
+export type KillAction = Extract<HostAction, { readonly act: 'kill' }>
 
 interface Target {
   readonly kind: 'machine' | 'thread' | 'actor'
@@ -115,6 +115,12 @@ export class SimulatedComponentFaults {
   }
 
   // Actions
+
+  /** Whether the target is down only until its supervisor has restarted it. */
+  isRestarting(name: string): boolean {
+    const { holdable } = this.#resolveTarget(name)
+    return holdable.every(({ address, state }) => state === 'down' && this.#conditions.parts[address] === undefined)
+  }
 
   killRejection(action: KillAction): string | undefined {
     const { target: name, power } = action

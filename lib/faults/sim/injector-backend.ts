@@ -1,7 +1,7 @@
 // The fault host for the simulator. It carries out the injector's requests, and ends faults in virtual time.
 
 import { type ApiClient, resources } from '../../kubernetes/client/index.js'
-import { ask, type Flow, machineOf, type Ref, stalledLinksOf } from '../../runtime/actor/index.js'
+import { ask, type Flow, machineOf, type Ref, sleep, stalledLinksOf } from '../../runtime/actor/index.js'
 import {
   type ClientContext,
   rootMachine,
@@ -27,12 +27,13 @@ import {
   needsRunningTarget,
   performOnPod,
   podInfoOf,
+  restartMsMax,
   type TopologyQuery
 } from '../index.js'
 import type { AdvancedTime } from './advanced-time.js'
 import { SimulatedApiRules } from './api-rules.js'
 import { type PlannedMachine, type SimulatedClusterSpec, supervisorOf } from './cluster-spec.js'
-import { SimulatedComponentFaults } from './component-faults.js'
+import { type KillAction, SimulatedComponentFaults } from './component-faults.js'
 import { corruptMember, setDisks } from './disk-faults.js'
 import { componentsOf, machinesOf } from './topology.js'
 import { deferFlow, runSteps } from './virtual-time-generator-runner.js'
@@ -69,6 +70,7 @@ interface Supervisor {
 }
 
 const replyTimeoutMs = 3_000
+const pollMs = 10
 
 /** Runs the steps when the timer fires. Returns a function that cancels that. */
 function schedule(setTimer: (run: () => void) => void, steps: () => FaultSteps<unknown>): () => void {
@@ -139,8 +141,8 @@ export class SimulatedHost implements FaultHost {
     })
   }
 
-  rejectionOf(action: HostAction): string | undefined {
-    if (action.act === 'kill') return this.#components.killRejection(action)
+  rejectionOf(action: HostAction): HostResult<string | undefined> {
+    if (action.act === 'kill') return this.#killRejection(action)
     if (
       action.act !== 'terminate' ||
       this.#machines.some(({ name, zone }) => name === action.machine && zone !== undefined)
@@ -228,6 +230,17 @@ export class SimulatedHost implements FaultHost {
       for (const address of addresses)
         yield* ask(`${rootMachine}/${machineOf(address)}` as Ref<Supervisor>, replyTimeoutMs, 'shutDown', { address })
       return `${target} is stopping`
+    })
+  }
+
+  /** A kill waits for a target that is restarting. */
+  #killRejection(action: KillAction): HostResult<string | undefined> {
+    const components = this.#components
+    if (!needsRunningTarget(action) || !components.isRestarting(action.target)) return components.killRejection(action)
+    return this.#runFlow(function* () {
+      for (let waitedMs = 0; waitedMs < restartMsMax && components.isRestarting(action.target); waitedMs += pollMs)
+        yield* sleep('monotonic', pollMs)
+      return components.killRejection(action)
     })
   }
 

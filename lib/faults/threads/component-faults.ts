@@ -19,6 +19,7 @@ import {
   needsRunningTarget,
   noPauses,
   pausesOf,
+  restartMsMax,
   supervisorCommands
 } from '../index.js'
 import { type Target, Targets, type ThreadsHostOptions } from './targets.js'
@@ -30,7 +31,7 @@ interface Supervisor {
   shutDown(child: { readonly address: string }): void
 }
 
-/** How long a fault waits for a target that is restarting. */
+/** How long a fault waits for an actor whose code is loading. */
 const startMsMax = 3_000
 const pollMs = 10
 
@@ -216,7 +217,7 @@ export class ComponentFaults {
       )
   }
 
-  /** Waits up to `startMsMax` for a restarting target to run again. */
+  /** Waits up to `restartMsMax` for a restarting target to run again. */
   async waitForRestart(name: string): Promise<void> {
     const isRestarting = (): boolean => {
       const { parts } = this.targets.named(name)
@@ -227,7 +228,7 @@ export class ComponentFaults {
         !parts.some(component => hasEffect(this.#lastSent, this.targets.placeOf(component), 'isDown'))
       )
     }
-    for (const deadlineMs = performance.now() + startMsMax; isRestarting() && performance.now() < deadlineMs; )
+    for (const deadlineMs = performance.now() + restartMsMax; isRestarting() && performance.now() < deadlineMs; )
       await sleep(pollMs)
   }
 

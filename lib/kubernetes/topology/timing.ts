@@ -6,11 +6,14 @@ import type { ClientTiming } from '../client/index.js'
 import type { ControllerOptions } from '../controllers/index.js'
 import type { KubeletTiming } from '../kubelet/index.js'
 import type { ProxyTiming } from '../proxy/index.js'
+import type { RestartTimes } from './restart-timing.js'
 
 export const timingNames = ['kubernetes', 'quick'] as const
 export type TimingName = (typeof timingNames)[number]
 
 interface Timing {
+  readonly restart?: RestartTimes
+
   readonly store?: { readonly electionTimeoutMs: number }
   readonly storeClient?: Partial<StoreClientTiming>
 
@@ -33,6 +36,8 @@ const quickClient = {
 const timings: Readonly<Record<TimingName, Timing>> = {
   kubernetes: {},
   quick: {
+    restart: { waitMs: 0, startupMs: {}, apiserverWarmUpMs: 0 },
+
     // A shorter timeout would need more heartbeats, and a busy machine would cause elections.
     store: { electionTimeoutMs: 500 },
     storeClient: { resendAfterMs: 1_000, keepaliveMs: 0, keepaliveTimeoutMs: 1_000 },

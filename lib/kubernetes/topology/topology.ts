@@ -41,6 +41,7 @@ import {
   workerMachineName,
   zoneLabel
 } from './nodes.js'
+import { restartTimesOf, withRestartTiming } from './restart-timing.js'
 import type { ClusterEnvironment } from './settings-provided-by-host.js'
 import { inMainThread, mainThread, threadGroupOf, withSharedThread } from './shared-threads.js'
 import { storeTimingOf } from './store-timing.js'
@@ -95,8 +96,8 @@ const inOwnThread = (address: string, actor: string, args: unknown): ChildSpec =
   args,
   thread: address
 })
-/** A component that stands for election needs a new identity at each restart. */
-const candidate = (address: string, actor: string, args: unknown): ChildSpec => ({
+/** A candidate in an election needs a new identity at each restart, and an API server warms up. */
+const countingRestarts = (address: string, actor: string, args: unknown): ChildSpec => ({
   ...inOwnThread(address, actor, args),
   countsRestarts: true
 })
@@ -122,9 +123,9 @@ export function buildTopology(config: ClusterConfig, environment: ClusterEnviron
     })),
     ...(environment.controllers ?? []).map(controller => controllerMachineSpec(config, environment, controller))
   ]
-  const placed = environment.usesMainThread
-    ? machines.map(each => ({ ...each, children: each.children.map(inMainThread) }))
-    : machines
+  const place = (child: ChildSpec): ChildSpec =>
+    withRestartTiming(config, environment.usesMainThread ? inMainThread(child) : child)
+  const placed = machines.map(each => ({ ...each, children: each.children.map(place) }))
   return {
     machines: [...placed, { name: 'root', children: rootActors(config, environment) }],
     addressRanges: addressRangesOf(config, environment)
@@ -184,17 +185,17 @@ function controlPlaneActors(config: ClusterConfig, environment: ClusterEnvironme
   if (config.etcd !== undefined && index < config.apiservers)
     children.push(inOwnThread(etcdStorage(index, environment), 'etcd-storage', config.etcd))
   if (index < config.apiservers)
-    children.push(inOwnThread(`${machine}/apiserver`, 'apiserver', apiserverArgs(config, environment, index)))
+    children.push(countingRestarts(`${machine}/apiserver`, 'apiserver', apiserverArgs(config, environment, index)))
   if (index < config.controllerManagers)
     children.push(
-      candidate(
+      countingRestarts(
         `${machine}/controller-manager`,
         'controller-manager',
         controllerManagerArgs(config, environment, index)
       )
     )
   if (index < config.schedulers)
-    children.push(candidate(`${machine}/scheduler`, 'scheduler', schedulerArgs(config, environment, index)))
+    children.push(countingRestarts(`${machine}/scheduler`, 'scheduler', schedulerArgs(config, environment, index)))
   const placed = config.threads === 'one' ? children.map(child => ({ ...child, thread: `${machine}/main` })) : children
   const plugins = index < config.schedulers ? config.schedulerPlugins : []
   const apiservers = apiserversOf(config, environment)
@@ -307,6 +308,7 @@ function apiserverArgs(config: ClusterConfig, environment: ClusterEnvironment, i
     stores: (config.etcd === undefined ? storesOf(config) : [etcdStorage(index, environment)]).map(refTo),
     ...(config.etcd === undefined ? { supervisor: clusterSupervisor } : {}),
     storeTiming: { electionTimeoutMs: storeTimingOf(config).electionTimeoutMs, ...timingOf(config).storeClient },
+    warmUpMs: restartTimesOf(config).apiserverWarmUpMs,
     listen: { address: addressOf(index), port: environment.apiPort, tls: environment.tls },
     advertised: advertisedOf(index),
     ...(config.apiservers > 1 && { replicas: upTo(config.apiservers).map(advertisedOf) }),

@@ -10,6 +10,15 @@ export interface ChildSpec {
   readonly onDemand?: true
   /** If set, each restart gets its number in the argument `restarts`. */
   readonly countsRestarts?: true
+  readonly restartTiming?: RestartTiming
+}
+
+/** What a restart takes besides the back-off. A child's first start is not delayed. */
+export interface RestartTiming {
+  /** The time after a death in which no restart begins. */
+  readonly waitMs: number
+  /** The time from the beginning of a restart until the child works. */
+  readonly startupMs: number
 }
 
 export interface ChildStatus {

@@ -38,6 +38,7 @@ export class Child {
   #spec: ChildSpec
   #state: 'up' | 'down' | 'given up' = 'down'
   #upSinceMs = 0
+  #diedAtMs: number | undefined
   #startAtMs: number
   #deaths: CrashHistory = emptyCrashHistory
   #restarts = 0
@@ -99,14 +100,15 @@ export class Child {
     this.#lastDeath = reason
     this.#restarts++
     this.#state = verdict.action === 'restart' ? 'down' : 'given up'
-    if (verdict.action === 'restart') this.#startAtMs = ctx.nowMs + verdict.delayMs
+    this.#diedAtMs = ctx.nowMs
+    if (verdict.action === 'restart') this.#scheduleStart(ctx.nowMs + verdict.delayMs)
     else ctx.log('gave up', { address: this.#spec.address, deaths: deaths.atMs.length, withinMs: policy.withinMs })
     return verdict.action === 'restart'
   }
 
-  /** Forgets earlier deaths and allows an immediate restart, even if the supervisor had given up on the child. */
+  /** Forgets earlier deaths and begins a restart without a back-off, even if the supervisor had given up on the child. */
   resetBackOff(): void {
-    if (this.#startAtMs !== neverMs) this.#startAtMs = this.#ctx.nowMs
+    if (this.#startAtMs !== neverMs) this.#scheduleStart(this.#ctx.nowMs)
     if (this.#state === 'given up') this.#state = 'down'
     this.#deaths = emptyCrashHistory
   }
@@ -162,6 +164,12 @@ export class Child {
   /** Releases some of this child's own children, or all of them if `addresses` is undefined. */
   releaseNested(addresses: readonly string[] | undefined): void {
     this.#setHeldNested(addresses === undefined ? [] : this.#heldNested.filter(address => !addresses.includes(address)))
+  }
+
+  #scheduleStart(earliestMs: number): void {
+    const { waitMs = 0, startupMs = 0 } = this.#spec.restartTiming ?? {}
+    const diedAtMs = this.#diedAtMs
+    this.#startAtMs = diedAtMs === undefined ? earliestMs : Math.max(earliestMs, diedAtMs + waitMs) + startupMs
   }
 
   #setHeldNested(addresses: readonly string[]): void {

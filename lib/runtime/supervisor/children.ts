@@ -1,7 +1,7 @@
 // Starts a supervisor's children in order, restarts them according to the restart policy, and stops them in reverse
 // order. A child that is held is not restarted until it is released.
 
-import type { AnyActor, DeferredReply, Flow, RestartPolicy } from '../actor/index.js'
+import type { AnyActor, DeferredReply, Delay, Flow, RestartPolicy } from '../actor/index.js'
 import { Child, type SupervisorContext } from './child.js'
 import type { BootMode, ChildSpec, ChildStatus, HoldTarget } from './child-protocols.js'
 
@@ -53,6 +53,12 @@ export class SupervisedChildren {
   startDue(): void {
     for (const child of this.#startable()) if (child.startAtMs <= this.#ctx.nowMs) this.#startChild(child)
     this.#setRestartTimer()
+  }
+
+  /** The restarts that imitate a program's start. A test can skip them. */
+  delays(): Delay[] {
+    const starting = this.#startable().filter(child => child.spec.restartTiming !== undefined)
+    return starting.map(child => ({ inMs: child.startAtMs - this.#ctx.nowMs, skip: () => this.#startChild(child) }))
   }
 
   handleDeath(address: string, reason: string): void {
