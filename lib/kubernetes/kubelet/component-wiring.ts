@@ -39,6 +39,7 @@ import { kubeletPort, listenAsKubelet } from './server/listener.js'
 import { ContainerRequests } from './server/logs-exec-kill-handlers.js'
 import { isMirror } from './static-pods/mirror-pod.js'
 import { StaticPods } from './static-pods/static-pods.js'
+import { StatusManager } from './status/manager.js'
 import { SyncLoop } from './sync-loop.js'
 import { defaultKubeletTiming } from './timing.js'
 
@@ -195,6 +196,7 @@ function createPodDependencies(ctx: Context<unknown>, client: ApiClient, options
     client,
     recorder: new EventRecorder(ctx, client.withOwnRateLimit(), { component: 'kubelet', host: options.node }),
     holds: new Holds(ctx, ctx.self),
+    statuses: new StatusManager(ctx, client),
     sockets: ctx.port(socketsPort),
     health: ctx.port(grpcHealthPort),
     crypto: () => ctx.port(cryptoPort),

@@ -95,7 +95,7 @@ export interface PodView {
 }
 
 export interface PodTermination {
-  readonly cause: 'deleted' | 'failed' // `failed` means that the kubelet itself failed the pod, for the given `reason`.
+  readonly cause: 'deleted' | 'finished' | 'failed' // `failed` means that the kubelet stops the pod for `reason`.
   readonly reason?: string // For example DeadlineExceeded, Preempting or OutOfcpu.
   readonly message?: string
   readonly isRejected?: true // The pod was never admitted, so it has no container statuses.

@@ -27,6 +27,7 @@ import type { PodAddressAllocator } from './pods/pod-address-allocator.js'
 import type { Relist } from './pods/relist.js'
 import type { ResizeRejection } from './pods/resize.js'
 import type { ProbeMetrics } from './probes/probe-metrics.js'
+import type { StatusManager } from './status/manager.js'
 import type { KubeletTiming } from './timing.js'
 import type { LocalVolumeCleaner } from './volumes/local-volume-cleaner.js'
 
@@ -44,6 +45,7 @@ export interface NodeHost {
   readonly client: ApiClient
   readonly recorder: EventRecorder
   readonly holds: Holds
+  readonly statuses: StatusManager
   readonly runtimes: NodeRuntimes
   readonly runtimeHealth: Pick<RuntimeHealth, 'outageOf'>
   readonly sockets: Ref<SocketsProtocol>

@@ -181,10 +181,10 @@ export interface HoldEntry {
   /** The objects that must change first. */
   readonly waitsFor?: readonly string[] | undefined
   /**
-   * The object waits for the holder's rate limit: among its requests, or behind them in its work queue. The objects of
-   * a line are served in the order of their entries.
+   * The object waits for the holder's rate limit, among its requests or behind them in its work queue, or it waits
+   * among a kubelet's statuses. The objects of a line are served in the order of their entries.
    */
-  readonly line?: 'requests' | 'queue' | undefined
+  readonly line?: 'requests' | 'queue' | 'statuses' | undefined
 }
 
 export type FaultEffect = 'down' | 'paused' | 'cut' | 'degraded' | 'clock' | 'disk' | 'api' | 'other'

@@ -1,13 +1,11 @@
-// Computes termination grace periods, runs container lifecycle hooks, and deletes the Pod object after termination.
+// Computes termination grace periods, and runs container lifecycle hooks.
 
-import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { resources } from '../../client/index.js'
+import type { Flow } from '../../../runtime/actor/index.js'
 import type { Container, LifecycleHandler, Pod } from '../../kinds/index.js'
 import type { ContainerStop } from '../pod-sync-plan.js'
 import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 import { probeOf } from '../probes/probe-state.js'
 import { type HandlerTarget, runHandler } from '../probes/prober.js'
-import { passPeriodMs } from '../status/writer.js'
 
 const graceSecondsDefault = 30
 /**
@@ -15,8 +13,6 @@ const graceSecondsDefault = 30
  * remains.
  */
 export const graceSecondsMin = 2
-const statusPollMs = 10 // The time between checks of whether the pod's final status has been written.
-const retryMs = 1_000
 
 /**
  * Returns a container's grace period. When the whole pod terminates, `overrideSeconds` overrides the pod's own grace
@@ -63,17 +59,4 @@ export function* runHook(
   const { namespace, name: pod } = target.pod.metadata
   host.ctx.log('hook failed', { hook: name, pod: `${namespace}/${pod}`, container: target.container.name, output })
   return false
-}
-
-/** Deletes the Pod object permanently, once a relist has confirmed its end and its final status has been written. */
-export function* removePod(host: PodHost, pod: Pod, isStatusWritten: () => boolean, isGone: () => boolean): Flow<void> {
-  yield* host.relist.next()
-  for (;;) {
-    while (!isStatusWritten()) yield* sleep('monotonic', statusPollMs)
-    const { namespace, name, uid } = pod.metadata
-    const deletion = { gracePeriodSeconds: 0, ...(uid === undefined ? {} : { preconditions: { uid } }) }
-    const result = yield* host.client.delete(resources.pods, { namespace, name }, deletion)
-    if (isGone() || result.ok || result.error.reason === 'NotFound' || result.error.reason === 'Conflict') return
-    yield* result.error.retryable ? sleep('monotonic', retryMs) : sleep('cluster', passPeriodMs)
-  }
 }

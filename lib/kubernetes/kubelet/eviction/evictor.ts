@@ -7,10 +7,10 @@
 
 import { type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import type { ClientContext, EventRecorder, NodeUsage } from '../../client/index.js'
-import type { Pod } from '../../kinds/index.js'
 import type { KubeletNodeConfig } from '../node/build-node-status-and-lease.js'
 import type { NodeRuntimes } from '../node/runtime-selection.js'
 import type { PodWorker } from '../pods/worker.js'
+import { isTerminal } from '../status/phase.js'
 import { checkStorageLimits, diskBackedVolumes, limitedVolumes } from './local-storage.js'
 import { isExemptFromEviction, type NodePressure } from './node-pressure.js'
 import { evictionMessage, type PodConsumption, rankForEviction } from './ranking.js'
@@ -172,5 +172,3 @@ export class Evictor {
     return { pods, used, bytes }
   }
 }
-
-const isTerminal = ({ status }: Pod): boolean => status?.phase === 'Failed' || status?.phase === 'Succeeded'

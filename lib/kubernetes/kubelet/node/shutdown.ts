@@ -6,7 +6,7 @@ import type { ClientContext, EventRecorder } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
 import type { NodePressure } from '../eviction/node-pressure.js'
 import type { PodWorker } from '../pods/worker.js'
-import { isTerminal } from '../status/pod-status.js'
+import { isTerminal } from '../status/phase.js'
 
 /** The grace period shared by the pods from this priority up to the next listed one. */
 export interface ShutdownGrace {

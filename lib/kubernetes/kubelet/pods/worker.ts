@@ -1,7 +1,7 @@
 // A pod worker manages one pod on its node, from the moment the pod is bound until it has been fully cleaned up.
 //
 // The worker is level-triggered. Every event (a pod update, a container exit, a probe result or a timer) leads to
-// `sync`, which examines the whole pod, carries out the result of `planPod`, and writes the status if it changed. A
+// `sync`, which examines the whole pod, carries out the result of `planPod`, and reports the status if it changed. A
 // deleted pod's object is removed only when none of its containers is running.
 //
 // Upstream syncs a pod less often: at a relist that shows a change, at an edit, and periodically. Only those occasions
@@ -9,7 +9,7 @@
 //
 // While a container runtime does not respond, the worker is blocked, and the pod keeps its last status.
 
-import { because, type Delay, delay, type Flow, type FlowHandle } from '../../../runtime/actor/index.js'
+import { type Delay, delay, type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import { lastChangeOf } from '../../client/index.js'
 import type { Container, Pod, PodStatus } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
@@ -22,15 +22,15 @@ import {
   type PodTermination,
   type PodView
 } from '../container-state-snapshot.js'
-import { removePod } from '../containers/grace-periods-hooks-and-deletion.js'
 import type { RuntimeOutage } from '../node/runtime-health.js'
 import { PodHistory, toClause } from '../pod-history.js'
 import { deadlineOf, planPod } from '../pod-sync-plan.js'
 import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 import type { ContainerHealth } from '../probes/probe-state.js'
 import { withDeviceHealth } from '../status/device-health.js'
-import { isTerminal, podStatus } from '../status/pod-status.js'
-import { StatusWriter } from '../status/writer.js'
+import { isTerminal } from '../status/phase.js'
+import { podStatus } from '../status/pod-status.js'
+import { StatusReporter } from '../status/reporter.js'
 import { withSyncJitter } from '../sync-retries.js'
 import { untilNextTickMs } from '../timing.js'
 import { PodContainers } from './container-lifecycle.js'
@@ -38,6 +38,7 @@ import { PodAllocation } from './resize.js'
 import { attachPollMs, PodSandbox } from './sandbox.js'
 
 const passesMax = 16
+const releasePollMs = 10
 /** A restarted kubelet reports what it has found of a pod, and checks its volumes, before it starts a container. */
 const adoptionDelayMs = 300
 
@@ -46,7 +47,7 @@ export class PodWorker {
   readonly history: PodHistory
   readonly containers: PodContainers
   readonly #host: PodHost
-  readonly #writer: StatusWriter
+  readonly #writer: StatusReporter
   readonly #sandbox: PodSandbox
   readonly #allocation: PodAllocation
   #flows: Set<FlowHandle> | undefined
@@ -56,13 +57,12 @@ export class PodWorker {
   readonly #startsFromMs: number
   #ending: PodTermination | undefined
   #starting: FlowHandle | undefined
-  #deletion: FlowHandle | undefined
   #periodicSync: FlowHandle | undefined
   #resyncedAtMs: number
   /** A pod whose containers have all exited by themselves ends one relist later. */
   #completion: 'none' | 'awaited' | 'confirmed' = 'none'
   #isFinished = false
-  #isTerminal: boolean // True once the API has the pod's final phase. The status is not written after that.
+  #isTerminal: boolean // True once the API has the pod's final phase.
   #isGone = false // True once the Pod object has been removed from the API.
   #isAdmitted: boolean
   #isStatusStale = true // True if the status must be recomputed.
@@ -82,7 +82,7 @@ export class PodWorker {
     this.#isTerminal = isTerminal(pod)
     this.history = new PodHistory(host, this)
     this.containers = new PodContainers(host, this, reports)
-    this.#writer = new StatusWriter(host, pod, stored => this.#status(stored), this.history)
+    this.#writer = new StatusReporter(host, this, known => this.#status(known))
     this.#sandbox = new PodSandbox(host, this)
     this.#allocation = new PodAllocation(host, pod, () => this.#handleResized())
     // A terminated pod has released its address, which may belong to another pod by now.
@@ -211,7 +211,7 @@ export class PodWorker {
     this.containers.update()
     this.#sandbox.handlePodUpdate()
     if (wasEdited) this.#resync()
-    this.#writer.observe(pod)
+    this.#host.statuses.observe(this)
     if (isTerminal(pod)) this.#isTerminal = true
     this.sync()
   }
@@ -235,14 +235,14 @@ export class PodWorker {
     this.sync()
   }
 
-  /** Rejects a pod from before a kubelet restart. It fails only when its containers have stopped. */
+  /** Rejects a pod from before a kubelet restart. It ends when its containers have stopped. */
   rejectAdopted({ reason, message }: PodRejection): void {
     if (this.#isFinished || !this.evict({ reason, message: `Pod was rejected: ${message}` }, false)) return
     this.#host.recorder.event(eventReferenceOf({ pod: this.#pod }), 'Warning', reason, message)
   }
 
   /**
-   * Terminates and fails the pod, for example because of node pressure, a storage limit, shutdown or preemption.
+   * Terminates the pod, for example because of node pressure, a storage limit, shutdown or preemption.
    * Returns false if it is already terminating.
    */
   evict({ why, ...ending }: PodEviction, recordEvent = true): boolean {
@@ -328,7 +328,6 @@ export class PodWorker {
     for (const stop of plan.stop) this.containers.stop(stop)
     this.#wakeAt(Math.min(plan.wakeAtMs, this.containers.run(this.#view, nowMs)))
     if (plan.isTerminated && this.#starting === undefined) this.#finish()
-    else if (this.#isFinished) this.#setFinished(false)
   }
 
   #finish(): void {
@@ -346,17 +345,12 @@ export class PodWorker {
   #noticeEnding(): void {
     if (this.#ending !== undefined) return
     if (this.#isGone || isBeingDeleted(this.#pod)) this.#terminate({ cause: 'deleted' })
-    else if (this.#isTerminal) this.#terminate({ cause: 'failed' })
+    else if (this.#isTerminal) this.#terminate({ cause: 'finished' })
     else if (this.#nowMs >= deadlineOf(this.#pod, this.#startedAtMs)) this.#deadlineExceeded()
   }
 
   #wakeAt(atMs: number): void {
     if (atMs !== Number.POSITIVE_INFINITY) this.#host.wakeAt(this.uid, atMs)
-  }
-
-  #setFinished(isFinished: boolean): void {
-    this.#isFinished = isFinished
-    this.#isStatusStale = true
   }
 
   #terminate(ending: PodTermination): void {
@@ -376,8 +370,7 @@ export class PodWorker {
     )
   }
 
-  #status(stored: Pod): PodStatus | undefined {
-    if (this.#isTerminal) return undefined
+  #status(stored: Pod): PodStatus {
     const { hostIp, secondaryPrefix } = this.#host.facts
     const facts = {
       hostIp,
@@ -432,23 +425,21 @@ export class PodWorker {
 
   #tearDown(): void {
     if (!this.#isFinished) {
-      this.#setFinished(true)
+      this.#isFinished = true
+      this.#terminate(this.#ending ?? { cause: 'finished' })
       this.#periodicSync?.cancel()
       this.#sandbox.release()
       this.#host.load.remove(this.uid)
+      this.track(this.#host.ctx.run(this.#reportCleanup()))
     }
-    if (this.#isGone) return this.#release()
-    if (isBeingDeleted(this.#pod) && this.#deletion === undefined) {
-      this.#writer.requestWrite()
-      const removal = removePod(
-        this.#host,
-        this.#pod,
-        () => this.#writer.isWritten && this.#sandbox.isReleased,
-        () => this.#isGone
-      )
-      const why = { reason: 'its containers had stopped', causes: [lastChangeOf(this.#pod, 'terminating')] }
-      this.#deletion = this.#host.ctx.run(because(this.#host.ctx, why, removal))
-    }
+    if (this.#isGone) this.#release()
+  }
+
+  /** The last status follows a relist. It lets a deleted pod's object go, so it then also waits for the volumes. */
+  *#reportCleanup(): Flow<void> {
+    yield* this.#host.relist.next()
+    while (isBeingDeleted(this.#pod) && !this.#sandbox.isReleased) yield* sleep('monotonic', releasePollMs)
+    this.#writer.finish()
   }
 
   #release(): void {

@@ -1,12 +1,40 @@
-// A pure function that computes the strategic merge patch between two pod statuses.
+// Pure functions that merge a kubelet's status of a pod into the stored one, and compute the patch between the two.
 //
-// The patch contains only the changes, so it preserves concurrent writes by other components, such as their conditions
-// and nominatedNodeName.
+// The patch contains only the changes, so it preserves concurrent writes by other components.
 
 import type { PodStatus } from '../../kinds/index.js'
 import { type Condition, deepEqual } from '../../object/index.js'
+import { isTerminal } from './phase.js'
 
 const mergedByIp = new Set(['podIPs', 'hostIPs'])
+
+const kubeletConditionTypes = new Set([
+  'PodReadyToStartContainers',
+  'Initialized',
+  'Ready',
+  'ContainersReady',
+  'PodScheduled',
+  'AllContainersRestarting',
+  'PodResizePending',
+  'PodResizeInProgress'
+])
+const isByKubelet = ({ type, reason }: Condition): boolean =>
+  kubeletConditionTypes.has(type) || (type === 'DisruptionTarget' && reason === 'TerminationByKubelet')
+
+const fieldsOfOthers = ['nominatedNodeName', 'resourceClaimStatuses', 'extendedResourceClaimStatus'] as const
+const outcomeFields = ['phase', 'reason', 'message'] as const
+
+/** Returns the kubelet's status with what other components own of the stored one. A terminal phase never changes. */
+export function mergeStatus(stored: PodStatus, own: PodStatus): PodStatus {
+  const ownConditions = own.conditions?.filter(isByKubelet) ?? []
+  const isKept = ({ type }: Condition): boolean =>
+    !isTransient(type) && ownConditions.every(condition => condition.type !== type)
+  const conditions = ownConditions.concat(stored.conditions?.filter(isKept) ?? [])
+  const merged: Record<string, unknown> = { ...own, conditions }
+  for (const name of fieldsOfOthers) merged[name] = stored[name]
+  if (isTerminal({ status: stored })) for (const name of outcomeFields) merged[name] = stored[name]
+  return merged
+}
 
 /** Returns undefined if nothing changed. */
 export function statusPatch(old: PodStatus, next: PodStatus): Record<string, unknown> | undefined {

@@ -1,7 +1,7 @@
 // Computes the status that a kubelet reports for a pod: its container states, phase and conditions. The functions are
 // pure and deterministic.
 //
-// The conditions, reasons and messages follow upstream (getPhase in kubelet_pods.go, status/generate.go). Fields that
+// The conditions, reasons and messages follow upstream (kubelet_pods.go, status/generate.go). Fields that
 // other components wrote, such as readiness gates, the scheduler's condition and nominatedNodeName, are preserved.
 
 import { decodeUtf8 } from '../../../runtime/std/index.js'
@@ -15,10 +15,9 @@ import {
   type PodStatus
 } from '../../kinds/index.js'
 import { withSecondaryAddress } from '../../network/index.js'
-import { type Condition, findCondition, formatTime } from '../../object/index.js'
+import { type Condition, findCondition, formatTime, isBeingDeleted } from '../../object/index.js'
 import {
   type ContainerRun,
-  deadlineExceeded,
   findRestartAllCause,
   isSidecar,
   type PodTermination,
@@ -26,13 +25,14 @@ import {
   viewOf
 } from '../container-state-snapshot.js'
 import { isInitialized } from '../pod-sync-plan.js'
+import { activePhaseOf, isTerminal, outcomeOf } from './phase.js'
 import { setPodResources } from './pod-resources.js'
 
 export interface PodStatusInput {
   readonly hostIp: string
   readonly twinPrefix?: string | undefined
   readonly nowMs: number
-  /** True if no container will run again. The exit codes then decide between Succeeded and Failed. */
+  /** True if no container will run again. */
   readonly isFinished: boolean
   readonly gates?: Gates
 }
@@ -43,22 +43,22 @@ export function podStatus(pod: Pod, view: PodView, input: PodStatusInput): PodSt
   const { initContainers = [], containers, ephemeralContainers = [] } = pod.spec
   const count = containers.length + initContainers.length
   const waitingReason = initContainers.length > 0 && !isInitialized(pod, view) ? 'PodInitializing' : 'ContainerCreating'
+  const shared = { waitingReason, runsOnce: false, count, isDeleted: isBeingDeleted(pod) }
   const init = initContainers.map(container =>
-    containerStatus(container, view, { waitingReason: 'PodInitializing', runsOnce: !isSidecar(container), count })
+    containerStatus(container, view, { ...shared, waitingReason: 'PodInitializing', runsOnce: !isSidecar(container) })
   )
-  const shared = { waitingReason, runsOnce: false, count }
   const main = containers.map(container => containerStatus(container, view, shared))
-  // As in upstream's status manager, a terminal phase and its reason are withheld while a container may still be
-  // running.
-  const failed = view.termination?.cause === 'failed' && input.isFinished ? view.termination : undefined
-  const phase = failed !== undefined ? 'Failed' : phaseOf(pod, init, main, input.isFinished)
+  const { nowMs, gates, isFinished } = input
+  const outcome = outcomeOf(pod, view, main, { isStopped: isFinished, nowMs })
+  // While a container may still be running, only the conditions show the outcome.
+  const reported = isFinished || isTerminal(pod) ? outcome : undefined
   const podIp = pod.spec.hostNetwork === true ? input.hostIp : view.podIp
   const ipsOf = (address: string) => withSecondaryAddress(address, input.twinPrefix).map(ip => ({ ip }))
   const status = withoutReason(old)
   if (pod.metadata.generation !== undefined) status.observedGeneration = pod.metadata.generation
-  status.phase = phase
-  if (failed?.reason !== undefined) status.reason = failed.reason
-  if (failed?.message !== undefined) status.message = failed.message
+  status.phase = reported?.phase ?? activePhaseOf(main)
+  if (reported?.reason !== undefined) status.reason = reported.reason
+  if (reported?.message !== undefined) status.message = reported.message
   status.hostIP = input.hostIp
   status.hostIPs = ipsOf(input.hostIp)
   if (podIp !== undefined) {
@@ -73,7 +73,8 @@ export function podStatus(pod: Pod, view: PodView, input: PodStatusInput): PodSt
       ...containerStatus(container, view, shared),
       ready: false
     }))
-  status.conditions = podConditions(pod, view, { phase, init, main, nowMs: input.nowMs, gates: input.gates })
+  const phase = outcome?.phase ?? status.phase
+  status.conditions = podConditions(pod, view, { phase, init, main, nowMs, gates, isFinished })
   if (input.gates?.has('InPlacePodLevelResourcesVerticalScaling')) {
     setPodResources(status, view.allocation?.allocatedSpec(pod.spec) ?? pod.spec)
     if (old.resources !== undefined && isBeingResized(view)) status.resources = old.resources
@@ -105,12 +106,13 @@ interface ContainerStatusInput {
   readonly waitingReason: string
   readonly runsOnce: boolean
   readonly count: number // The number of containers in the pod.
+  readonly isDeleted: boolean // A container of such a pod no longer waits for a restart.
 }
 
 function containerStatus(
   container: Container,
   pod: PodView,
-  { waitingReason, runsOnce, count }: ContainerStatusInput
+  { waitingReason, runsOnce, count, isDeleted }: ContainerStatusInput
 ): ContainerStatus {
   const view = viewOf(pod, container.name)
   const { run, previousRun: last, restartCount } = view
@@ -118,7 +120,7 @@ function containerStatus(
   const allocated = pod.allocation?.allocatedTo(container.name) ?? container.resources
   const beforeResize = running ? pod.allocation?.resourcesBeforeResize(container.name, run.id) : undefined
   const actual = beforeResize === undefined ? allocated : beforeResize.resources
-  const isWaiting = view.waiting !== undefined && !running
+  const isWaiting = view.waiting !== undefined && !running && !isDeleted
   const previousRun = isWaiting && run !== undefined ? run : last
   const status: ContainerStatus = {
     name: container.name,
@@ -160,58 +162,12 @@ function stateOf(run: ContainerRun, count: number): ContainerState {
   }
 }
 
-// Phase --------------------------------------------------------------------------------------------------
-
-function phaseOf(
-  pod: Pod,
-  init: readonly ContainerStatus[],
-  main: readonly ContainerStatus[],
-  isFinished: boolean
-): string {
-  const count = { running: 0, waiting: 0, stopped: 0, succeeded: 0 }
-  for (const { state, lastState } of main) {
-    const ended = state?.terminated ?? (state?.waiting === undefined ? undefined : lastState?.terminated)
-    if (state?.running !== undefined) count.running++
-    else if (ended === undefined) count.waiting++
-    else {
-      count.stopped++
-      if (state?.terminated?.exitCode === 0) count.succeeded++
-    }
-  }
-  const hasStarted = count.running + count.stopped > 0
-  const initState = initPhase(pod, init)
-  if (initState === 'failed' && isFinished) return 'Failed'
-  if (initState !== 'done' && !hasStarted)
-    return isFinished && count.stopped === 0 && initState !== 'pending' ? 'Failed' : 'Pending'
-  if (count.waiting > 0) return isFinished && count.stopped > 0 ? 'Failed' : 'Pending'
-  if (count.running > 0) return 'Running'
-  if (count.stopped === 0) return 'Pending'
-  // The phase is not terminal while a container is about to restart or a sidecar is still running.
-  if (!isFinished) return 'Running'
-  return count.stopped === count.succeeded ? 'Succeeded' : 'Failed'
-}
-
-function initPhase(pod: Pod, statuses: readonly ContainerStatus[]): 'done' | 'pending' | 'failed' {
-  let pending = false
-  for (const [index, container] of (pod.spec.initContainers ?? []).entries()) {
-    const status = statuses[index]
-    if (isSidecar(container)) {
-      if (status?.started !== true) pending = true
-      continue
-    }
-    const exit =
-      status?.state?.terminated ?? (status?.state?.waiting === undefined ? undefined : status.lastState?.terminated)
-    if (exit === undefined) pending = true
-    else if (exit.exitCode !== 0) return 'failed'
-  }
-  return pending ? 'pending' : 'done'
-}
-
 // Conditions ---------------------------------------------------------------------------------------------
 
 interface ConditionInput {
   readonly gates: Gates | undefined
   readonly phase: string
+  readonly isFinished: boolean
   readonly init: readonly ContainerStatus[]
   readonly main: readonly ContainerStatus[]
   readonly nowMs: number
@@ -228,9 +184,7 @@ const conditionFalse: ConditionState = { status: 'False' }
  */
 function podConditions(pod: Pod, view: PodView, input: ConditionInput): Condition[] {
   const { nowMs } = input
-  // Upstream computes the conditions of a pod that is past its deadline as if it had already failed.
-  const isPastDeadline = view.termination?.reason === deadlineExceeded.reason
-  const containersReady = containersReadyCondition(pod, isPastDeadline ? { ...input, phase: 'Failed' } : input)
+  const containersReady = containersReadyCondition(pod, input)
   const kubeletConditions = [
     buildCondition(pod, 'PodReadyToStartContainers', sandboxCondition(pod, view, input), nowMs),
     buildCondition(pod, 'Initialized', initializedCondition(pod, view, input), nowMs),
@@ -240,7 +194,7 @@ function podConditions(pod: Pod, view: PodView, input: ConditionInput): Conditio
   ]
   if (mayRestartAll(pod.spec))
     kubeletConditions.push(buildCondition(pod, 'AllContainersRestarting', restartCondition(pod, view, input), nowMs))
-  const message = view.termination?.disruption
+  const message = input.isFinished ? view.termination?.disruption : undefined
   const rejection = view.allocation?.rejection
   if (message !== undefined)
     kubeletConditions.push(
@@ -345,8 +299,6 @@ function readyCondition(pod: Pod, containersReady: ConditionState): ConditionSta
     ? conditionTrue
     : { status: 'False', reason: 'ReadinessGatesNotReady', message: messages.join(', ') }
 }
-
-export const isTerminal = (pod: Pod): boolean => pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed'
 
 // The termination messages of a pod share this limit equally, as in upstream's normalizeStatus.
 const messagesBytesMax = 12 << 10

@@ -7,7 +7,7 @@ import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { Pod, Volume } from '../../kinds/index.js'
 import type { PodTermination } from '../container-state-snapshot.js'
 import { eventReferenceOf, type NodeHost } from '../pod-worker-dependencies.js'
-import { isTerminal } from '../status/pod-status.js'
+import { isTerminal } from '../status/phase.js'
 import { mountRetryMs } from './pod-volumes.js'
 
 interface AdoptedPod {

@@ -110,11 +110,11 @@ export class History {
     )
   }
 
-  /** Returns the holds of the objects that wait for a component's rate limit. */
-  throttledBy(holder: string): Recorded<HoldEntry>[] {
-    const isThrottled = ({ entry }: Recorded<HoldEntry>): boolean => entry.holder === holder && entry.line !== undefined
-    const objects = [...this.#holds].filter(([, holds]) => holds.some(isThrottled))
-    return objects.flatMap(([object]) => this.holdsOn(object).filter(isThrottled))
+  /** Returns the holds of the objects that wait in one of a component's lines. */
+  linesOf(holder: string): Recorded<HoldEntry>[] {
+    const isInLine = ({ entry }: Recorded<HoldEntry>): boolean => entry.holder === holder && entry.line !== undefined
+    const objects = [...this.#holds].filter(([, holds]) => holds.some(isInLine))
+    return objects.flatMap(([object]) => this.holdsOn(object).filter(isInLine))
   }
 
   stallsOf(client: string): readonly Recorded<StallEntry>[] {

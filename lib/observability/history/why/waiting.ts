@@ -5,8 +5,8 @@ import type { Cause, FaultEffect, HoldEntry } from '../../../runtime/trace/index
 import { type ClusterView, findObstacle } from './availability.js'
 import type { Fault } from './fault-spans.js'
 import { type Change, isWrite, type ObjectState, type Recorded, type Write } from './history.js'
+import { describeLine, nearestInLine } from './lines.js'
 import { actorOf, describeActor, fillIn, nodeNamed, parseObjectName } from './names.js'
-import { describeLine, nearestInLine } from './rate-limits.js'
 import { needsOf } from './responsibility.js'
 import { describeChange, toSentence } from './sentences.js'
 

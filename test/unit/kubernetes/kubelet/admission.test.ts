@@ -137,11 +137,8 @@ t.test('a critical pod preempts another pod', async t => {
   cluster.create('meek', requesting({ cpu: '6' }))
   cluster.until('ready', () => cluster.ready('meek'))
   cluster.create('critical', requesting({ cpu: '6' }, { priority: 2_000_001_000 }))
-  cluster.until('preempted', () => cluster.pod('meek')?.status?.phase === 'Failed')
-  t.hasStrict(cluster.pod('meek')?.status, {
-    reason: 'Preempting',
-    message: 'Preempted in order to admit critical pod'
-  })
+  cluster.until('preempted', () => cluster.pod('meek')?.status?.phase === 'Succeeded')
+  t.equal(cluster.pod('meek')?.status?.reason, undefined, 'a pod that exits with 0 shows no reason')
   const disrupted = cluster.pod('meek')?.status?.conditions?.find(({ type }) => type === 'DisruptionTarget')
   t.hasStrict(disrupted, { status: 'True', reason: 'TerminationByKubelet' })
   cluster.until('ready', () => cluster.ready('critical'))

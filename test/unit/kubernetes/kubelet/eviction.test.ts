@@ -138,10 +138,13 @@ const conditionsOf = (cluster: Cluster): Record<string, string> =>
     ])
   )
 
+/** Its container ignores SIGTERM, and so exits with 137. */
+const stubborn = { containers: [{ name: 'web', image: 'busybox', command: ['sleep', '1000'] }] }
+
 t.test('a node that runs out of memory evicts only as many pods as needed, and then recovers', async t => {
   const cluster = new Cluster({ args: { runtime: 'simulated' } })
   cluster.create('small', web, { annotations: { 'kabuki.dev/memory-usage': '10Mi' } })
-  cluster.create('large', web, { annotations: { 'kabuki.dev/memory-usage': '500Mi' } })
+  cluster.create('large', stubborn, { annotations: { 'kabuki.dev/memory-usage': '500Mi' } })
   cluster.until('both run', () => cluster.ready('small') && cluster.ready('large'))
   const exhaust = (resources: readonly 'memory'[]) =>
     cluster.world.client.call(kubeletAddress, 5_000, 'exhaust', { resources })
@@ -176,7 +179,7 @@ t.test('a node that runs out of memory evicts only as many pods as needed, and t
 
 t.test('a node that shuts down terminates its pods in priority order', async t => {
   const cluster = new Cluster({ args: { runtime: 'simulated' } })
-  cluster.create('web', web)
+  cluster.create('web', stubborn)
   cluster.create('critical', { ...web, priority: 2_000_000_000 })
   cluster.until('both run', () => cluster.ready('web') && cluster.ready('critical'))
   const graces = [
@@ -189,7 +192,8 @@ t.test('a node that shuts down terminates its pods in priority order', async t =
   const message = 'Pod was terminated in response to imminent node shutdown.'
   t.hasStrict(cluster.pod('web')?.status, { reason: 'Terminated', message })
   cluster.until('all pods have terminated', () => (shutDown() as { readonly value?: boolean }).value === true)
-  t.equal(cluster.pod('critical')?.status?.reason, 'Terminated')
+  t.equal(cluster.pod('critical')?.status?.phase, 'Succeeded', 'a pod that exits with 0 has succeeded')
+  t.equal(cluster.pod('critical')?.status?.reason, undefined)
   t.equal(conditionsOf(cluster).Ready, 'False KubeletNotReady')
   cluster.create('late', web)
   cluster.until('the late pod is rejected', () => cluster.pod('late')?.status?.reason === 'NodeShutdown')

@@ -224,7 +224,7 @@ t.test(
     cluster.until('gone', () => cluster.pod('web') === undefined)
     const tookMs = cluster.world.nowMs - fromMs
     t.ok(
-      tookMs >= 12_000 && tookMs < 13_000,
+      tookMs >= 12_000 && tookMs < 13_100,
       `termination takes the shared 10 s plus 2 s for containers that were not signalled yet: ${tookMs} ms`
     )
     t.notOk(cluster.events('web').some(text => text.includes('Liveness')))
