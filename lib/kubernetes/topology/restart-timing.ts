@@ -19,6 +19,7 @@ const restartTimesDefault: RestartTimes = {
   waitMs: 1_000,
   startupMs: {
     store: 100,
+    etcd: 100,
     apiserver: 200,
     'controller-manager': 200,
     scheduler: 300,
@@ -31,8 +32,8 @@ const restartTimesDefault: RestartTimes = {
 
 export const restartTimesOf = (config: ClusterConfig): RestartTimes => timingOf(config).restart ?? restartTimesDefault
 
-export function withRestartTiming(config: ClusterConfig, child: ChildSpec): ChildSpec {
+export function restartTimingOf(config: ClusterConfig, actor: string): ChildSpec['restartTiming'] {
   const { waitMs, startupMs: times } = restartTimesOf(config)
-  const startupMs = times[child.actor]
-  return startupMs === undefined ? child : { ...child, restartTiming: { waitMs, startupMs } }
+  const startupMs = times[actor]
+  return startupMs === undefined ? undefined : { waitMs, startupMs }
 }

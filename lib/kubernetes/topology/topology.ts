@@ -41,7 +41,7 @@ import {
   workerMachineName,
   zoneLabel
 } from './nodes.js'
-import { restartTimesOf, withRestartTiming } from './restart-timing.js'
+import { restartTimesOf, restartTimingOf } from './restart-timing.js'
 import type { ClusterEnvironment } from './settings-provided-by-host.js'
 import { inMainThread, mainThread, threadGroupOf, withSharedThread } from './shared-threads.js'
 import { storeTimingOf } from './store-timing.js'
@@ -123,8 +123,10 @@ export function buildTopology(config: ClusterConfig, environment: ClusterEnviron
     })),
     ...(environment.controllers ?? []).map(controller => controllerMachineSpec(config, environment, controller))
   ]
-  const place = (child: ChildSpec): ChildSpec =>
-    withRestartTiming(config, environment.usesMainThread ? inMainThread(child) : child)
+  const place = (child: ChildSpec): ChildSpec => ({
+    ...(environment.usesMainThread ? inMainThread(child) : child),
+    restartTiming: restartTimingOf(config, child.actor)
+  })
   const placed = machines.map(each => ({ ...each, children: each.children.map(place) }))
   return {
     machines: [...placed, { name: 'root', children: rootActors(config, environment) }],
@@ -213,6 +215,7 @@ const storeArgs = (config: ClusterConfig, environment: ClusterEnvironment) => ({
   members: storesOf(config),
   knownMembers: environment.knownMembers ?? [],
   supervisor: clusterSupervisor,
+  restartTiming: restartTimingOf(config, 'store'),
   beside: config.etcdPort > 0 ? [{ actor: 'etcd', args: etcdArgs(config, environment) }] : [],
   ...(config.storeQuotaBytes > 0 && { quotaBytes: config.storeQuotaBytes }),
   ...(!config.preVote && { raft: { preVote: false } }),

@@ -10,7 +10,7 @@ export interface ChildSpec {
   readonly onDemand?: true
   /** If set, each restart gets its number in the argument `restarts`. */
   readonly countsRestarts?: true
-  readonly restartTiming?: RestartTiming
+  readonly restartTiming?: RestartTiming | undefined
 }
 
 /** What a restart takes besides the back-off. A child's first start is not delayed. */

@@ -106,7 +106,7 @@ export class Child {
     return verdict.action === 'restart'
   }
 
-  /** Forgets earlier deaths and begins a restart without a back-off, even if the supervisor had given up on the child. */
+  /** Forgets earlier deaths and restarts the child without a back-off, even if the supervisor had given up on it. */
   resetBackOff(): void {
     if (this.#startAtMs !== neverMs) this.#scheduleStart(this.#ctx.nowMs)
     if (this.#state === 'given up') this.#state = 'down'

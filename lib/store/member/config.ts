@@ -18,6 +18,8 @@ export interface MemberConfig {
   readonly supervisor?: string
   /** The actors that are started and stopped with each member, on its machine. */
   readonly beside?: readonly SidecarActor[]
+  /** The supervisor gets this for each member that is added. */
+  readonly restartTiming?: { readonly waitMs: number; readonly startupMs: number } | undefined
   /** A tick of Raft is one heartbeat interval. */
   readonly heartbeatIntervalMs?: number
   readonly electionTimeoutMs?: number

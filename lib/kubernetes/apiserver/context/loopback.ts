@@ -1,5 +1,4 @@
-// Defines the loopback requests that the apiserver sends to itself. They are authorized and admitted like any other,
-// except for the deletion of a collection.
+// Defines the loopback requests that the apiserver sends to itself. They are authorized and admitted like any other.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 

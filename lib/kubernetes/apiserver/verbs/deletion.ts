@@ -44,12 +44,10 @@ export function* removeCollection(registry: Registry, call: ResourceCall): Flow<
   const options = deleteOptionsOf(registry, call)
   const serializer = listSerializer(call)
   const page = yield* readPage(registry, call, serializer, listOptions)
-  // As upstream, no admission rule can keep the objects of a deleted CRD, which the server itself deletes.
-  const isCleanup = call.from === registry.ctx.self
   function* removeEntry({ key, name }: CacheEntry): Flow<{ readonly error: unknown } | undefined> {
     const namespace = resource.kind.namespaced ? (key.slice(resource.prefix.length).split('/')[0] as string) : ''
     try {
-      yield* removeOne(registry, { ...call, target: { ...call.target, name, namespace } }, options, isCleanup)
+      yield* removeOne(registry, { ...call, target: { ...call.target, name, namespace } }, options)
       return undefined
     } catch (error) {
       return { error }

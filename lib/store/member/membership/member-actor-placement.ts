@@ -16,6 +16,7 @@ interface PlacementProtocol {
     readonly actor: string
     readonly args: unknown
     readonly thread: string
+    readonly restartTiming: MemberConfig['restartTiming']
   }): void
   displace(child: { readonly address: string }): void
 }
@@ -69,9 +70,10 @@ export function placeMembers(ctx: MemberContext, config: MemberConfig, membershi
   const supervisor = config.supervisor as Ref<PlacementProtocol>
   const sidecars = config.beside ?? []
   for (const address of membersOf(membership)) {
-    ctx.tell(supervisor, 'place', { address, actor: 'store', args: config, thread: address })
+    const shared = { thread: address, restartTiming: config.restartTiming }
+    ctx.tell(supervisor, 'place', { ...shared, address, actor: 'store', args: config })
     for (const { actor, args } of sidecars)
-      ctx.tell(supervisor, 'place', { address: sidecarAddress(address, actor), actor, args, thread: address })
+      ctx.tell(supervisor, 'place', { ...shared, address: sidecarAddress(address, actor), actor, args })
   }
   for (const address of membership.removed.slice(-removalsSentMax)) {
     ctx.tell(supervisor, 'displace', { address })

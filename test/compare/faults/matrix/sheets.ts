@@ -1,5 +1,5 @@
-// The matrix has two sheets. One run holds all rows of one sheet under the faults of one column. Upstream's times depend
-// on the number of pods, so a recorded sheet cannot get further rows.
+// The matrix has two sheets. One run holds all rows of one sheet under the faults of one column. Upstream's times
+// depend on the number of pods, so a recorded sheet cannot get further rows.
 
 import { baseline, type Column, columns } from './columns.js'
 import { lifecycleRows } from './lifecycle-rows.js'

@@ -161,29 +161,6 @@ t.test('a deleted CRD names the conversion webhook that holds it up, and goes wh
   await cluster.until('the CRD is gone', async () => (await cluster.get(path)).status === 404)
 })
 
-t.test('a dead admission webhook does not keep the objects of a deleted CRD', async t => {
-  const cluster = await TestCluster.start({ ports: { sockets } })
-  t.teardown(() => cluster.close())
-  const path = `${definitions}/doors.example.com`
-  const webhook = {
-    name: 'doors.example.com',
-    admissionReviewVersions: ['v1'],
-    sideEffects: 'None',
-    clientConfig: { url: 'https://127.0.0.1:9443/validate' },
-    rules: [{ apiGroups: ['example.com'], apiVersions: ['*'], resources: ['doors'], operations: ['DELETE'] }]
-  }
-  await cluster.post(definitions, definition('v1'))
-  await cluster.post(doors('v1'), door('v1', 'a', { address: 'x:1' }))
-  await cluster.post('/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations', {
-    metadata: { name: 'doors' },
-    webhooks: [webhook]
-  })
-  fault = 'gone'
-  t.hasStrict(await cluster.remove(`${doors('v1')}/a`), { status: 500 })
-  await cluster.remove(path)
-  await cluster.until('the CRD is gone', async () => (await cluster.get(path)).status === 404)
-})
-
 t.test('server-side apply tracks field ownership across versions', async t => {
   fault = undefined
   const cluster = await TestCluster.start({ ports: { sockets } })
