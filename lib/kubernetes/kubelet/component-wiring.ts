@@ -9,7 +9,7 @@ import { localGrpcPort } from '../../io/local-grpc/index.js'
 import { socketsPort } from '../../io/sockets/index.js'
 import { textFilesPort } from '../../io/text-files/index.js'
 import type { Context, Flow } from '../../runtime/actor/index.js'
-import { ApiClient, EventRecorder, Holds, type NodeUsage, noRateLimit } from '../client/index.js'
+import { ApiClient, EventRecorder, Holds, Informer, type NodeUsage, noRateLimit, resources } from '../client/index.js'
 import { gatesOf, versionOf } from '../feature-gates/index.js'
 import type { Pod } from '../kinds/index.js'
 import type { ContainerReport, ContainerRuntime } from './container-runtime-interface.js'
@@ -39,7 +39,7 @@ import { kubeletPort, listenAsKubelet } from './server/listener.js'
 import { ContainerRequests } from './server/logs-exec-kill-handlers.js'
 import { isMirror } from './static-pods/mirror-pod.js'
 import { StaticPods } from './static-pods/static-pods.js'
-import { StatusManager } from './status/manager.js'
+import { StatusQueue } from './status/status-queue.js'
 import { SyncLoop } from './sync-loop.js'
 import { defaultKubeletTiming } from './timing.js'
 
@@ -125,7 +125,7 @@ export function assembleKubelet(
   })
   const runtimeHealth = new RuntimeHealth(ctx, () => workers.syncAll())
   const podHost = { ...createPodDependencies(ctx, client, options), ...plugins, runtimes, runtimeHealth, facts }
-  const { recorder } = podHost
+  const { recorder, nodeCache } = podHost
   const pressure = new NodePressure()
   const workers: PodWorkers = new PodWorkers(ctx, podHost, pressure, delayMs => ctx.timer('pods', 'cluster', delayMs))
   const runtimeMonitor: RuntimeMonitor = new RuntimeMonitor(ctx, workers, runtimeHealth, podHost.relist)
@@ -145,9 +145,21 @@ export function assembleKubelet(
     { ctx, http: ctx.port(httpPort), workers, runtimes, facts, usage: measureUsage, csiDrivers: plugins?.csiDrivers },
     new KubeletAuth(ctx, client, node)
   )
-  const syncLoop = new SyncLoop({ ctx, client, recorder, node, workers, runtimes, runtimeMonitor, evictor, plugins })
+  const syncLoop = new SyncLoop({
+    ctx,
+    client,
+    recorder,
+    node,
+    nodeCache,
+    workers,
+    runtimes,
+    runtimeMonitor,
+    evictor,
+    plugins
+  })
   const agent = new NodeAgent(ctx, client.withOwnRateLimit(noRateLimit), recorder, {
     facts,
+    nodeCache,
     pressure,
     runtime: runtimes.defaultRuntime,
     runtimeHealth,
@@ -160,11 +172,12 @@ export function assembleKubelet(
     onRegistered: () => {
       // Static pods start after the node has registered. An invalid manifest is reported in a single Event, which the
       // API might not accept before then.
-      new StaticPods({ ctx, client, recorder, mirrors: () => listPods().filter(isMirror) }, options).start()
+      new StaticPods({ ctx, client, recorder, nodeCache, mirrors: () => listPods().filter(isMirror) }, options).start()
       syncLoop.handleNodeRegistered()
     }
   })
   const start = (): void => {
+    nodeCache.start()
     agent.start()
     if (tls !== undefined) ctx.run(listenAsKubelet(ctx, facts.hostIp, tls))
     ctx.run(syncLoop.run())
@@ -196,7 +209,7 @@ function createPodDependencies(ctx: Context<unknown>, client: ApiClient, options
     client,
     recorder: new EventRecorder(ctx, client.withOwnRateLimit(), { component: 'kubelet', host: options.node }),
     holds: new Holds(ctx, ctx.self),
-    statuses: new StatusManager(ctx, client),
+    statuses: new StatusQueue(ctx, client),
     sockets: ctx.port(socketsPort),
     health: ctx.port(grpcHealthPort),
     crypto: () => ctx.port(cryptoPort),
@@ -204,6 +217,7 @@ function createPodDependencies(ctx: Context<unknown>, client: ApiClient, options
     objects,
     podObjects: new PodObjectCache(ctx, client, objects),
     services: new ServiceCache(ctx, client),
+    nodeCache: new Informer(ctx, client, { resource: resources.nodes, fieldSelector: `metadata.name=${options.node}` }),
     faults: new PodFaults(options.faults),
     podDelayMs: options.podDelayMs ?? 0,
     gates,

@@ -4,9 +4,9 @@ import type { CryptoProtocol } from '../../io/crypto/index.js'
 import type { GrpcHealthProtocol } from '../../io/grpc-health/index.js'
 import type { SocketsProtocol } from '../../io/sockets/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
-import type { ApiClient, ClientContext, EventRecorder, Holds } from '../client/index.js'
+import type { ApiClient, ClientContext, EventRecorder, Holds, Informer } from '../client/index.js'
 import type { Gates } from '../feature-gates/index.js'
-import type { Container, Pod } from '../kinds/index.js'
+import type { Container, Node, Pod } from '../kinds/index.js'
 import type { ObjectReference } from '../object/index.js'
 import type { NodeLoad } from './admission/predicates.js'
 import type { ContainerRuntime } from './container-runtime-interface.js'
@@ -27,7 +27,7 @@ import type { PodAddressAllocator } from './pods/pod-address-allocator.js'
 import type { Relist } from './pods/relist.js'
 import type { ResizeRejection } from './pods/resize.js'
 import type { ProbeMetrics } from './probes/probe-metrics.js'
-import type { StatusManager } from './status/manager.js'
+import type { StatusQueue } from './status/status-queue.js'
 import type { KubeletTiming } from './timing.js'
 import type { LocalVolumeCleaner } from './volumes/local-volume-cleaner.js'
 
@@ -45,7 +45,7 @@ export interface NodeHost {
   readonly client: ApiClient
   readonly recorder: EventRecorder
   readonly holds: Holds
-  readonly statuses: StatusManager
+  readonly statuses: StatusQueue
   readonly runtimes: NodeRuntimes
   readonly runtimeHealth: Pick<RuntimeHealth, 'outageOf'>
   readonly sockets: Ref<SocketsProtocol>
@@ -56,6 +56,8 @@ export interface NodeHost {
   readonly objects: ObjectWatches
   readonly podObjects: PodObjectCache
   readonly services: ServiceCache
+  /** The kubelet's watch of its own Node. */
+  readonly nodeCache: Informer<Node>
   readonly facts: KubeletNodeConfig
   /** This is absent if devices are simulated. */
   readonly draDrivers?: DraDrivers | undefined

@@ -3,7 +3,7 @@
 
 import { type Context, type Flow, type FlowHandle, sleep } from '../../runtime/actor/index.js'
 import { type ApiClient, type EventRecorder, Informer, resources } from '../client/index.js'
-import type { Pod } from '../kinds/index.js'
+import type { Node, Pod } from '../kinds/index.js'
 import type { ContainerReport } from './container-runtime-interface.js'
 import type { Evictor } from './eviction/evictor.js'
 import type { NodeRuntimes } from './node/runtime-selection.js'
@@ -16,6 +16,7 @@ interface SyncLoopDependencies {
   readonly client: ApiClient
   readonly recorder: EventRecorder
   readonly node: string
+  readonly nodeCache: Informer<Node>
   readonly workers: PodWorkers
   readonly runtimes: NodeRuntimes
   readonly runtimeMonitor: RuntimeMonitor
@@ -73,7 +74,7 @@ export class SyncLoop {
   }
 
   #watchPods(): void {
-    const { ctx, client, node, workers, runtimes, plugins } = this.#dependencies
+    const { ctx, client, node, nodeCache, workers, runtimes, plugins } = this.#dependencies
     const informer = new Informer<Pod>(ctx, client, {
       resource: resources.pods,
       fieldSelector: `spec.nodeName=${node}`
@@ -92,7 +93,8 @@ export class SyncLoop {
       this.#isSynced = true
       this.#publishFacts()
     })
-    informer.start()
+    // Admission needs the Node.
+    nodeCache.whenSynced(() => informer.start())
   }
 
   #reportOrphan({ config, phase }: ContainerReport): void {

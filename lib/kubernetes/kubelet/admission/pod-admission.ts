@@ -1,23 +1,22 @@
 // Decides whether each pod that is new on this node may run, tracks the resources of admitted pods, and preempts pods
 // for critical ones.
 //
-// Admission normally uses the kubelet's own description of the node. If a label or taint that another client set could
-// change the verdict, the Node is read from the API first, as upstream does.
+// As upstream, admission takes the node's labels and taints from the kubelet's watch of its Node, which may lag.
 
-import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { type ApiClient, type ClientContext, isNotFound, resources } from '../../client/index.js'
-import type { Gates } from '../../feature-gates/index.js'
+import type { Flow } from '../../../runtime/actor/index.js'
+import { resources } from '../../client/index.js'
 import type { Node, Pod } from '../../kinds/index.js'
 import { type NodeFacts as KnownNode, nodeFactsOf } from '../../scheduler/index.js'
 import type { NodePressure } from '../eviction/node-pressure.js'
-import { type KubeletNodeConfig, newNode } from '../node/build-node-status-and-lease.js'
+import { newNode } from '../node/build-node-status-and-lease.js'
+import type { NodeHost } from '../pod-worker-dependencies.js'
 import type { ResizeRejection } from '../pods/resize.js'
 import {
   checkNodeAffinity,
   checkPodFits,
   checkPodOs,
   checkSysctls,
-  type FitResult,
+  checkTaints,
   NodeLoad,
   type PodRejection,
   type PodReservation,
@@ -32,33 +31,33 @@ export interface AdmissionVerdict {
 }
 
 const admitted: AdmissionVerdict = {}
-const retryMs = 1_000
-// How long a fetched Node is reused. Pods that select the same label often arrive together.
-const nodeCacheTtlMs = 5_000
+
+type AdmissionHost = Pick<NodeHost, 'ctx' | 'client' | 'facts' | 'gates' | 'nodeCache'>
 
 export class PodAdmission {
   readonly load = new NodeLoad()
-  readonly #ctx: ClientContext
-  readonly #client: ApiClient
-  readonly #name: string
-  readonly #localNode: KnownNode // The node as the kubelet itself describes it, without changes by other clients.
+  readonly #host: AdmissionHost
   readonly #pressure: NodePressure
-  readonly #gates: Gates
-  #cachedNode: { readonly node: KnownNode; readonly atMs: number } | undefined
+  /** The Node as the kubelet would register it. It is used while the cache has none. */
+  readonly #localNode: Node
+  #known: { readonly node: Node; readonly facts: KnownNode } | undefined
 
-  constructor(ctx: ClientContext, client: ApiClient, facts: KubeletNodeConfig, pressure: NodePressure, gates: Gates) {
-    this.#gates = gates
-    this.#ctx = ctx
-    this.#client = client
-    this.#name = facts.name
+  constructor(host: AdmissionHost, pressure: NodePressure) {
+    this.#host = host
     this.#pressure = pressure
-    this.#localNode = nodeFactsOf(newNode(facts, ctx.clusterMs) as Node)
+    this.#localNode = newNode(host.facts, host.ctx.clusterMs) as Node
   }
 
   get #node(): KnownNode {
-    return this.#cachedNode !== undefined && this.#ctx.nowMs - this.#cachedNode.atMs < nodeCacheTtlMs
-      ? this.#cachedNode.node
-      : this.#localNode
+    const node = this.#host.nodeCache.store.get(this.#host.facts.name) ?? this.#localNode
+    if (this.#known?.node !== node) this.#known = { node, facts: this.#factsOf(node) }
+    return this.#known.facts
+  }
+
+  /** The kubelet knows its own capacity, even before the Node shows it. */
+  #factsOf(node: Node): KnownNode {
+    const allocatable = { ...node.status?.allocatable, ...this.#localNode.status?.allocatable }
+    return nodeFactsOf({ ...node, status: { ...node.status, allocatable } })
   }
 
   resize(pod: Pod): ResizeRejection | undefined {
@@ -68,7 +67,7 @@ export class PodAdmission {
       ['memory', reservation.requests.memory, allocatable.memory],
       ['cpu', reservation.requests.milliCpu, allocatable.milliCpu]
     ] as const) {
-      if (requested <= capacity || this.#gates.has('PodResizeValidator')) continue
+      if (requested <= capacity || this.#host.gates.has('PodResizeValidator')) continue
       const message = `Node didn't have enough capacity: ${resource}, requested: ${requested}, capacity: ${capacity}`
       return { reason: 'Infeasible', message }
     }
@@ -78,58 +77,32 @@ export class PodAdmission {
     return shortage && { reason: 'Deferred', message: shortageRejection(shortage).message }
   }
 
-  /**
-   * Returns undefined if the verdict depends on labels or taints of the Node in the API. The caller must then use
-   * `fetchNodeAndDecide`.
-   */
+  /** Returns undefined if the Node must be read again first. The caller must then use `fetchNodeAndDecide`. */
   decide(pod: Pod, runningPods: () => readonly Pod[]): AdmissionVerdict | undefined {
-    const reservation = reservationOf(pod)
-    const fit = checkPodFits(pod, reservation, this.#node, this.load)
-    const { shortages, predicateFailure } = fit
-    const needsFreshNode =
-      shortages.length === 0 &&
-      predicateFailure !== undefined &&
-      predicateFailure.reason !== 'NodePorts' &&
-      checkPodOs(pod) === undefined
-    return needsFreshNode ? undefined : this.#decide(pod, reservation, fit, runningPods)
+    const needsFreshNode = this.#host.gates.has('1.35') && checkNodeAffinity(pod, this.#node) !== undefined
+    return needsFreshNode ? undefined : this.#decide(pod, this.#node, runningPods)
   }
 
   *fetchNodeAndDecide(pod: Pod, runningPods: () => readonly Pod[]): Flow<AdmissionVerdict> {
-    for (;;) {
-      const found = yield* this.#client.get(resources.nodes, { name: this.#name })
-      if (found.ok) this.#cachedNode = { node: nodeFactsOf(found.value), atMs: this.#ctx.nowMs }
-      const reservation = reservationOf(pod)
-      if (found.ok || isNotFound(found))
-        return this.#decide(pod, reservation, checkPodFits(pod, reservation, this.#node, this.load), runningPods)
-      yield* sleep('monotonic', retryMs)
-    }
+    const found = yield* this.#host.client.get(resources.nodes, { name: this.#host.facts.name })
+    return this.#decide(pod, found.ok ? this.#factsOf(found.value) : this.#node, runningPods)
   }
 
   /**
-   * Returns the rejections, by UID, of pods from before a restart whose node affinity no longer holds. Upstream admits
-   * all pods again at each start, so a label that was removed long ago ends them then.
+   * Checks a pod from before a restart. Upstream admits all pods again at each start, so a label or a taint that was
+   * changed long ago ends them then.
    */
-  *readmit(pods: readonly Pod[]): Flow<ReadonlyMap<string, PodRejection>> {
-    const rejections = new Map<string, PodRejection>()
-    const doubtful = pods.filter(pod => checkNodeAffinity(pod, this.#localNode) !== undefined)
-    if (doubtful.length === 0) return rejections
-    const found = yield* this.#client.get(resources.nodes, { name: this.#name })
-    if (!found.ok) return rejections
-    for (const pod of doubtful) {
-      const rejection = checkNodeAffinity(pod, nodeFactsOf(found.value))
-      if (rejection !== undefined) rejections.set(pod.metadata.uid ?? '', rejection)
-    }
-    return rejections
+  readmit(pod: Pod): PodRejection | undefined {
+    return checkNodeAffinity(pod, this.#node) ?? checkTaints(pod, this.#node)
   }
 
-  #decide(
-    pod: Pod,
-    reservation: PodReservation,
-    { shortages, predicateFailure }: FitResult,
-    runningPods: () => readonly Pod[]
-  ): AdmissionVerdict {
+  #decide(pod: Pod, node: KnownNode, runningPods: () => readonly Pod[]): AdmissionVerdict {
+    const reservation = reservationOf(pod)
+    const { shortages, predicateFailure } = checkPodFits(pod, reservation, node, this.load)
     const rejection =
-      this.#pressure.checkAdmission(pod, this.#ctx.clusterMs) ?? checkSysctls(pod, this.#gates) ?? checkPodOs(pod)
+      this.#pressure.checkAdmission(pod, this.#host.ctx.clusterMs) ??
+      checkSysctls(pod, this.#host.gates) ??
+      checkPodOs(pod)
     if (rejection !== undefined) return { rejection: rejection }
     const [shortage] = shortages
     if (shortage === undefined && predicateFailure === undefined) return this.#admit(pod, reservation, admitted)

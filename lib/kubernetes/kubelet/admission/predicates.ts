@@ -18,6 +18,7 @@ import {
   type Resources,
   toleratesTaint
 } from '../../scheduler/index.js'
+import { isMirror } from '../static-pods/mirror-pod.js'
 
 export interface PodRejection {
   readonly reason: string
@@ -32,7 +33,7 @@ export interface ResourceShortage {
   readonly capacity: number
 }
 
-export interface FitResult {
+interface FitResult {
   readonly shortages: readonly ResourceShortage[]
   /** The first failed check of node affinity, host ports or taints, if any. */
   readonly predicateFailure: PodRejection | undefined
@@ -181,6 +182,12 @@ function checkPredicates(
   if (mismatch !== undefined) return mismatch
   if (load.conflicts(ports))
     return predicateRejection('NodePorts', "node(s) didn't have free ports for the requested pod ports")
+  return checkTaints(pod, node)
+}
+
+/** Static pods run despite any taint. */
+export function checkTaints(pod: Pod, node: NodeFacts): PodRejection | undefined {
+  if (isMirror(pod)) return undefined
   const hasUntoleratedTaint = node.taints.some(
     taint => taint.effect === 'NoExecute' && !toleratesTaint(pod.spec.tolerations ?? [], taint)
   )

@@ -2,8 +2,8 @@
 // run on the cluster clock, which Leases also use, so a node that stops renewing is detected after the same cluster
 // time at any clock speed.
 //
-// Upstream compares the node's status with a cached Node, which is out of date after a pause or a partition. So a node
-// that returns renews its Lease at once, but reports Ready only at a later check.
+// A periodic check compares the node's status with the cached Node, which is out of date after a pause or a partition.
+// So a node that returns renews its Lease at once, but reports Ready only at a later check.
 //
 // Like upstream's kubelet, the agent registers only once per start and does not recreate a Node that has been deleted.
 
@@ -20,12 +20,13 @@ import {
   type ApiClient,
   type ClientContext,
   type EventRecorder,
+  type Informer,
   isAlreadyExists,
   isNotFound,
   resources
 } from '../../client/index.js'
 import type { Node } from '../../kinds/index.js'
-import { formatMicroTime } from '../../object/index.js'
+import { findCondition, formatMicroTime } from '../../object/index.js'
 import type { ContainerRuntime } from '../container-runtime-interface.js'
 import type { NodePressure, NodeProblem } from '../eviction/node-pressure.js'
 import {
@@ -62,6 +63,7 @@ export interface NodeIntervals {
 
 export interface NodeAgentOptions extends NodeIntervals {
   readonly facts: KubeletNodeConfig
+  readonly nodeCache: Informer<Node>
   readonly pressure: NodePressure
   readonly runtime: Pick<ContainerRuntime, 'status'>
   readonly runtimeHealth: RuntimeHealth
@@ -108,6 +110,9 @@ const pauseMsMin = 5_000 // A timer that is this late shows that the kubelet was
 const staleAfterPauseMs = 1_000
 const started: Attribution = { reason: 'it had started', causes: [] }
 
+const isUnreachable = ({ status }: Node): boolean =>
+  findCondition(status?.conditions, 'Ready')?.reason === 'NodeStatusUnknown'
+
 export class NodeAgent {
   readonly #ctx: ClientContext
   readonly #client: ApiClient
@@ -116,11 +121,12 @@ export class NodeAgent {
   readonly #heartbeats: HeartbeatHistory
   #uid: string | undefined
   #reportedAtMs = 0
-  #renewedAtMs = 0
+  #hasRenewed = false
   #checkedAtMs = 0 // When the last periodic check was due.
   #resumedAtMs = Number.NEGATIVE_INFINITY // When the last pause ended, on the monotonic clock.
   #bootId: string
   #isUnschedulable = false
+  #isChecking = false
   #flows: FlowHandle[] = []
 
   constructor(ctx: ClientContext, client: ApiClient, recorder: EventRecorder, options: NodeAgentOptions) {
@@ -156,10 +162,11 @@ export class NodeAgent {
     this.#recordEvent('Starting', 'Starting kubelet.')
     if (registration.existing !== undefined) this.#recordRestartEvents(registration.existing)
     this.#flows.push(this.#ctx.run(this.#maintainLease()))
+    this.#options.nodeCache.addHandler({ update: (old, node) => this.#handleNodeChange(old, node) })
     for (;;) {
       yield* this.#sleep(this.#nextDelayMs(this.#options.statusCheckMs, 0))
       this.#checkedAtMs = this.#ctx.clusterMs
-      if (this.#ctx.nowMs - this.#resumedAtMs > staleAfterPauseMs) yield* this.#check()
+      if (this.#ctx.nowMs - this.#resumedAtMs > staleAfterPauseMs) yield* this.#checkCachedNode()
     }
   }
 
@@ -227,10 +234,10 @@ export class NodeAgent {
       isRebooted === true
         ? `${facts.name}-${Math.floor(nowMs).toString(36)}`
         : found.value.status?.nodeInfo?.bootID || this.#bootId
-    return (yield* this.#report(true)) === 'done' ? { existing: found.value } : undefined
+    return (yield* this.#report(patched.value, true)) === 'done' ? { existing: found.value } : undefined
   }
 
-  *#report(force = false): Flow<'done' | 'unread' | 'refused'> {
+  *#report(node: Node, force = false): Flow<'done' | 'refused'> {
     const { facts, statusReportMs, pressure, runtimeHealth } = this.#options
     const nowMs = this.#ctx.clusterMs
     const problems = pressure.problems(nowMs)
@@ -238,23 +245,16 @@ export class NodeAgent {
     const runtimeCauses = runtimeHealth.outageCauses()
     const reported: readonly ReportedProblem[] =
       runtimeCauses.length > 0 ? [...problems, 'runtime', ...runtimeHealth.relistProblems()] : problems
-    const found = yield* this.#client.get(
-      resources.nodes,
-      { name: facts.name },
-      { timeoutMs: statusTimeoutMs, failsFast: true }
-    )
-    if (!found.ok) return 'unread'
-    this.#uid = found.value.metadata.uid ?? ''
-    const isUnschedulable = found.value.spec?.unschedulable === true
+    this.#uid = node.metadata.uid ?? ''
+    const isUnschedulable = node.spec?.unschedulable === true
     if (isUnschedulable !== this.#isUnschedulable)
       this.#recordStatusEvents([isUnschedulable ? 'NodeNotSchedulable' : 'NodeSchedulable'])
     this.#isUnschedulable = isUnschedulable
-    this.#recordStatusEvents(conditionEvents(found.value.status?.conditions, reported))
+    this.#recordStatusEvents(conditionEvents(node.status?.conditions, reported))
     const config = { ...facts, ids: { ...facts.ids, boot: this.#bootId } }
-    const baseStatus = withRuntime(nodeStatus(config, found.value, nowMs, reported), this.#options.runtime.status)
+    const baseStatus = withRuntime(nodeStatus(config, node, nowMs, reported), this.#options.runtime.status)
     const status = withPlugins(baseStatus, this.#options.plugins?.())
-    if (!force && nowMs - this.#reportedAtMs < statusReportMs && !nodeStatusChanged(found.value.status, status))
-      return 'done'
+    if (!force && nowMs - this.#reportedAtMs < statusReportMs && !nodeStatusChanged(node.status, status)) return 'done'
     // A strategic merge uses the address type as its key, which would collapse two addresses of one type. The patch
     // therefore replaces the list (upstream's fixupPatchForNodeStatusAddresses).
     const patch = { status: { ...status, addresses: [...(status.addresses ?? []), { $patch: 'replace' }] } }
@@ -263,7 +263,7 @@ export class NodeAgent {
       subresource: 'status',
       timeoutMs: statusTimeoutMs
     })
-    const why = force ? started : this.#attributeStatus(found.value, problems, runtimeCauses)
+    const why = force ? started : this.#attributeStatus(node, problems, runtimeCauses)
     const result = yield* because(this.#ctx, why, write)
     if (result.ok) this.#reportedAtMs = nowMs
     else
@@ -284,12 +284,7 @@ export class NodeAgent {
     for (;;) {
       for (let delayMs = leaseRetryMs.min; !(yield* this.#renew()); delayMs = Math.min(2 * delayMs, leaseRetryMs.max))
         yield* sleep('cluster', Math.min(delayMs, this.#options.leaseRenewMs))
-      const nowMs = this.#ctx.clusterMs
-      // After a missed renewal, the control plane may have marked the node as unreachable in its conditions, so the
-      // status is checked again.
-      const late = nowMs - this.#renewedAtMs > 1.5 * this.#options.leaseRenewMs
-      if (late && this.#renewedAtMs > 0) this.#ctx.run(this.#checkAtNextPeriod())
-      this.#renewedAtMs = nowMs
+      this.#hasRenewed = true
       // The jitter matches upstream. It keeps nodes that started together from renewing together.
       yield* this.#sleep(this.#nextDelayMs(this.#options.leaseRenewMs, 0.04))
     }
@@ -302,15 +297,32 @@ export class NodeAgent {
     return delayMs < periodMs * delayFractionMin ? delayMs + periodMs : delayMs
   }
 
+  #handleNodeChange(old: Node, node: Node): void {
+    if (isUnreachable(node) && !isUnreachable(old)) this.#ctx.run(this.#checkAtNextPeriod())
+  }
+
   /** This keeps upstream's period for a simulated node, and lets a test skip the wait. */
   *#checkAtNextPeriod(): Flow<void> {
     const periodMs = this.#options.leaseRenewMs
     yield* delay(periodMs - (Math.max(0, this.#ctx.clusterMs - this.#checkedAtMs) % periodMs))
-    yield* this.#check()
+    yield* this.#checkCachedNode()
   }
 
-  *#check(): Flow<void> {
-    for (let attempt = 1; attempt <= statusAttemptsMax; attempt++) if ((yield* this.#report()) !== 'refused') return
+  *#checkCachedNode(): Flow<void> {
+    if (this.#isChecking) return
+    this.#isChecking = true
+    yield* this.#check(this.#options.nodeCache.store.get(this.#options.facts.name))
+    this.#isChecking = false
+  }
+
+  /** Each attempt without a cached Node reads it. */
+  *#check(cached?: Node): Flow<void> {
+    if (cached !== undefined && (yield* this.#report(cached)) === 'done') return
+    const { name } = this.#options.facts
+    for (let attempt = 2; attempt <= statusAttemptsMax; attempt++) {
+      const found = yield* this.#client.get(resources.nodes, { name }, { timeoutMs: statusTimeoutMs })
+      if (!found.ok || (yield* this.#report(found.value)) === 'done') return
+    }
   }
 
   *#renew(): Flow<boolean> {
@@ -330,7 +342,7 @@ export class NodeAgent {
     if (renewed.ok || !isNotFound(renewed)) return renewed.ok
     // A Lease that has disappeared may have been collected with its Node. As upstream, none is created without an
     // owner.
-    if (this.#renewedAtMs > 0) {
+    if (this.#hasRenewed) {
       const owner = yield* this.#client.get(resources.nodes, { name }, { timeoutMs })
       if (!owner.ok) return false
       this.#uid = owner.value.metadata.uid ?? ''

@@ -237,7 +237,7 @@ export class PodWorker {
 
   /** Rejects a pod from before a kubelet restart. It ends when its containers have stopped. */
   rejectAdopted({ reason, message }: PodRejection): void {
-    if (this.#isFinished || !this.evict({ reason, message: `Pod was rejected: ${message}` }, false)) return
+    if (!this.evict({ reason, message: `Pod was rejected: ${message}` }, false)) return
     this.#host.recorder.event(eventReferenceOf({ pod: this.#pod }), 'Warning', reason, message)
   }
 

@@ -11,6 +11,7 @@ import type { DevicePlugins } from '../plugins/device-plugins/device-plugins.js'
 import type { PodFault } from '../pod-faults.js'
 import type { PodHost } from '../pod-worker-dependencies.js'
 import { ProbeMetrics } from '../probes/probe-metrics.js'
+import { isTerminal } from '../status/phase.js'
 import { LocalVolumeCleaner } from '../volumes/local-volume-cleaner.js'
 import { reportUnregisteredSources } from '../volumes/unregistered-sources.js'
 import { PodWorker } from './worker.js'
@@ -38,7 +39,7 @@ export class PodWorkers {
     this.#ctx = ctx
     this.#queue = new WorkQueue(ctx)
     this.#setTimer = setTimer
-    this.#admission = new PodAdmission(ctx, host.client, host.facts, pressure, host.gates)
+    this.#admission = new PodAdmission(host, pressure)
     this.#host = {
       ...host,
       runtime: host.runtimes.defaultRuntime,
@@ -87,17 +88,12 @@ export class PodWorkers {
   takeOver(pods: readonly Pod[]): void {
     const workers = [...pods].sort(byAge).map(pod => this.#newWorker(pod))
     const adopted = workers.filter(worker => !worker.awaitsAdmission)
-    for (const worker of workers) this.#start(worker)
-    reportUnregisteredSources(this.#host, adopted)
-    if (adopted.length > 0) this.#ctx.run(this.#readmit(adopted))
-  }
-
-  *#readmit(workers: readonly PodWorker[]): Flow<void> {
-    const rejections = yield* this.#admission.readmit(workers.map(({ pod }) => pod))
-    for (const worker of workers) {
-      const rejection = rejections.get(worker.uid)
+    for (const worker of adopted) {
+      const rejection = isTerminal(worker.pod) ? undefined : this.#admission.readmit(worker.pod)
       if (rejection !== undefined) worker.rejectAdopted(rejection)
     }
+    for (const worker of workers) this.#start(worker)
+    reportUnregisteredSources(this.#host, adopted)
   }
 
   add(pod: Pod): void {

@@ -10,6 +10,8 @@ import { type TextFile, textFilesPort } from '../../../io/text-files/index.js'
 import { ask, type Context, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, type EventRecorder, resources } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
+import { isBeingDeleted } from '../../object/index.js'
+import type { NodeHost } from '../pod-worker-dependencies.js'
 import { fetchManifest, type ManifestUrl } from './manifest-url.js'
 import {
   hashOf,
@@ -33,6 +35,7 @@ export interface StaticPodsHost {
   readonly ctx: ClientContext & Pick<Context<unknown>, 'port'>
   readonly client: ApiClient
   readonly recorder: EventRecorder
+  readonly nodeCache: NodeHost['nodeCache']
   /** Returns the node's mirror pods. */
   readonly mirrors: () => readonly Pod[]
 }
@@ -87,9 +90,9 @@ export class StaticPods {
       const { create, remove } = this.#plan()
       for (const { name, namespace, uid } of remove.map(({ metadata }) => metadata))
         yield* client.delete(resources.pods, { namespace, name }, uid === undefined ? {} : { preconditions: { uid } })
-      const owner = create.length === 0 ? undefined : yield* client.get(resources.nodes, { name: node })
-      if (owner?.ok !== true) continue
-      for (const mirror of create) yield* this.#create(withNodeOwner(mirror, owner.value, ctx.clusterMs))
+      const owner = this.#host.nodeCache.store.get(node)
+      if (owner === undefined || isBeingDeleted(owner)) continue
+      for (const mirror of create) yield* this.#create(withNodeOwner(mirror, owner, ctx.clusterMs))
     }
   }
 

@@ -1,14 +1,14 @@
-// Computes the status of one pod, and gives it to the status manager if it has changed.
+// Computes the status of one pod, and gives it to the status queue if it has changed.
 //
 // A status builds on the last one of this kubelet, and not on the one in the API. So a condition that another client
-// has overwritten keeps the time of its last transition, and is restored only by the manager's periodic sync.
+// has overwritten keeps the time of its last transition, and is restored only by the queue's periodic sync.
 
 import { type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import type { Pod, PodStatus } from '../../kinds/index.js'
 import type { PodHost } from '../pod-worker-dependencies.js'
-import type { StatusOwner } from './manager.js'
 import { mergeStatus, statusPatch } from './patch.js'
 import { finalStatus } from './phase.js'
+import type { StatusOwner } from './status-queue.js'
 
 const holdMs = 1_000
 

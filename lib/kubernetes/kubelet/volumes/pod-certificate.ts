@@ -116,7 +116,7 @@ export class PodCertificate {
 
   /** Creates a PodCertificateRequest. Returns an error message if that fails. */
   *#request(): Flow<string | undefined> {
-    const { ctx, client, facts, crypto } = this.#host
+    const { ctx, client, facts, crypto, nodeCache } = this.#host
     const { pod, source } = this.#options
     const { namespace = '', name = '', uid = '' } = pod.metadata
     const { serviceAccountName = 'default' } = pod.spec
@@ -127,8 +127,8 @@ export class PodCertificate {
     }
     const account = yield* client.get(resources.serviceAccounts, { namespace, name: serviceAccountName })
     if (!account.ok) return `while fetching service account: ${account.error.message}`
-    const node = yield* client.get(resources.nodes, { name: facts.name })
-    if (!node.ok) return node.error.message
+    const node = nodeCache.store.get(facts.name)
+    if (node === undefined) return `while getting node object from local cache: node "${facts.name}" not found`
     if (this.#isStopped) return undefined
     const abandonAtMs = this.#jittered(ctx.clusterMs + abandonAfterMs)
     const created = yield* client.create(resources.podCertificateRequests, {
@@ -140,7 +140,7 @@ export class PodCertificate {
         serviceAccountName,
         serviceAccountUID: account.value.metadata.uid,
         nodeName: facts.name,
-        nodeUID: node.value.metadata.uid,
+        nodeUID: node.metadata.uid,
         maxExpirationSeconds: source.maxExpirationSeconds,
         stubPKCS10Request: this.#stub.request,
         unverifiedUserAnnotations: source.userAnnotations

@@ -64,7 +64,7 @@ const unwrittenHold = { text: 'has not written the new status of {} yet' }
 const sleepAfterDenial: Wait = delayMs => sleep('cluster', delayMs)
 const revisionOf = ({ metadata }: Pod): number => Number(metadata.resourceVersion ?? 0)
 
-export class StatusManager {
+export class StatusQueue {
   readonly #ctx: ClientContext
   readonly #client: ApiClient
   readonly #line: Holds
