@@ -159,7 +159,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
     member.elections.settleTransfer(ctx)
     member.status.publishChanges(ctx)
     member.elections.history.observe(ctx)
-    const hasMoreEvents = member.watches.sendEvents(ctx)
+    const hasMoreEvents = !member.backend.isCommitting && member.watches.sendEvents(ctx)
     const hasMoreToShrink = member.stateMachine.shrink()
     // Serving a read can queue a command, as the renewal of a lease does.
     const hasMoreCommands = member.proposals.hasQueued && !member.diskMonitor.isRefilling

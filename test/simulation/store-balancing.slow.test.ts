@@ -54,3 +54,12 @@ t.test('a silent follower stalls requests only until its connection closes', asy
   t.ok(countStalls(cluster, 9, write) > 0)
   t.equal(countStalls(cluster, 6, write), 0)
 })
+
+t.test('reads wait while a member with a slow disk commits its backend', async t => {
+  const cluster = new Cluster({ nodes: 0, stores: 1 })
+  cluster.request('POST', configMaps, { metadata: { name: 'read' } })
+  cluster.inject('slow-disk', ['control-0/store'], { delayMs: 1500 })
+  write(cluster)
+  cluster.wait(0.2)
+  t.ok(read(cluster).seconds >= 2, 'a read waits for two syncs')
+})

@@ -64,6 +64,8 @@ export interface DiskProtocol {
   commitFile(file: { readonly name: string; readonly length: number }): void
   /** Discards the uncommitted content of the file, if there is any. */
   abandonFile(file: { readonly name: string }): void
+  /** Takes as long as a sync, and changes nothing. */
+  sync(): void
   files(): { readonly files: readonly { readonly name: string }[] }
   readFile(file: { readonly name: string }): Uint8Array | null
   /** Reads a range of a file. Rejects with `invalid` if `length` exceeds `fileChunkBytesMax`. */

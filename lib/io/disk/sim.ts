@@ -97,6 +97,7 @@ const fileHandlers = (disk: MachineDisk, volume: SimVolume): Omit<Handlers, Jour
     if (length > fileChunkBytesMax) return reject(invalid, `a part of ${length} bytes is too large`)
     return readPart(disk, volume, name, offset, length)
   },
+  sync: () => waitForDisk(disk),
   removeFile(_ctx, _state, { name }) {
     return syncChange(disk, volume.write(name, undefined))
   }

@@ -39,6 +39,8 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
   keepsRealTime = false
   readonly inspectors = new Set<Inspector>()
   guardedThrows = 0
+  saveStartedMs = 0
+  lastSaveWaitMs = 0
   meter: ActorMeter | undefined
   #state: unknown
   readonly #ctx: unknown

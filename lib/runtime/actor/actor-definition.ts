@@ -189,6 +189,8 @@ export interface Context<P, T extends string = never> {
    * `segment` selects the journal segment, which is created if it is new.
    */
   save(bytes: Uint8Array, segment?: number): void
+  /** How long the actor was suspended for its last save. This is 0 if the save blocked the whole thread instead. */
+  readonly lastSaveWaitMs: number
   stop(reason: string): void
   /**
    * Publishes the actor's facts, such as its role, term and leader, for `kabuki status`. They replace the facts

@@ -64,6 +64,9 @@ class CellContext {
   get keepsHistory(): boolean {
     return this.#cell.keepsHistory
   }
+  get lastSaveWaitMs(): number {
+    return this.#cell.lastSaveWaitMs
+  }
   get from(): string {
     return this.#cell.request?.from ?? this.self
   }

@@ -191,6 +191,7 @@ export class Dispatcher implements RouterOwner {
     const remainingEffects = entry.blockedEffects
     if (error !== undefined) return this.#terminate(entry, `save failed: ${error}`)
     entry.cell.meter?.saveEnded?.()
+    entry.cell.lastSaveWaitMs = entry.cell.clocks.nowMs() - entry.cell.saveStartedMs
     entry.blockedEffects = undefined
     this.#performEffects(entry, remainingEffects)
     if (!entry.hasExited && entry.blockedEffects === undefined) this.#resume(entry)
@@ -378,7 +379,9 @@ export class Dispatcher implements RouterOwner {
   }
 
   #save(entry: ActorEntry, { bytes, segment }: Effect & { kind: 'save' }, remainingEffects: Effect[]): boolean {
-    const { address, incarnation, meter } = entry.cell
+    const { address, incarnation, meter, clocks } = entry.cell
+    entry.cell.saveStartedMs = clocks.nowMs()
+    entry.cell.lastSaveWaitMs = 0
     try {
       meter?.saveStarted?.()
       if (this.#host.save(address, incarnation, bytes, segment)) {

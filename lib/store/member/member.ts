@@ -18,6 +18,7 @@ import { RaftInbox } from './consensus/raft-inbox.js'
 import { RaftOutbox } from './consensus/raft-outbox.js'
 import { Ticker } from './consensus/ticker.js'
 import type { MemberContext } from './context.js'
+import { BackendCommits } from './disk/backend-commits.js'
 import { DiskMonitor } from './disk/disk-monitor.js'
 import { FullDisks } from './disk/full-disks.js'
 import { Compactor } from './kv/compactor.js'
@@ -67,7 +68,8 @@ export function createMember(
   const access = new AccessControl({ stateMachine, tokens })
   const fullDisks = new FullDisks({ raft, reserve })
   const quota = new Quota({ config, raft, stateMachine, proposals })
-  const writes = new Writes({ raft, stateMachine, access, fullDisks, quota, proposals })
+  const backend = new BackendCommits()
+  const writes = new Writes({ raft, stateMachine, access, fullDisks, quota, proposals, backend })
   const alarms = new AlarmService({ raft, stateMachine, access, reads, writes, reserve, fullDisks, quota })
 
   // These components follow the entries that are applied.
@@ -90,6 +92,7 @@ export function createMember(
     raft,
     stateMachine,
     reserve,
+    backend,
     ticker,
     inbox,
     outbox,
@@ -103,7 +106,7 @@ export function createMember(
     lessor,
     snapshotter,
     snapshotReceiver,
-    raftLoop: new RaftLoop({ raft, proposals, configChanges, reads, outbox, log, applier }),
+    raftLoop: new RaftLoop({ raft, proposals, configChanges, reads, outbox, log, applier, backend }),
     elections: new Elections({ config, raft, ticker }),
     firstElection: new FirstElection({ config, raft, ticker }),
     keyValues: new KeyValueService({ config, raft, stateMachine, access, reads, writes, reserve }),

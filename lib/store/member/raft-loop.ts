@@ -13,6 +13,7 @@ import type { LinearizableReads } from './consensus/linearizable-reads.js'
 import type { Proposals } from './consensus/proposals.js'
 import type { RaftOutbox } from './consensus/raft-outbox.js'
 import type { MemberContext } from './context.js'
+import type { BackendCommits } from './disk/backend-commits.js'
 import type { DurableLog } from './disk/durable-log.js'
 import type { ConfigChanges } from './membership/config-changes.js'
 
@@ -24,6 +25,7 @@ interface Dependencies {
   readonly outbox: Pick<RaftOutbox, 'send'>
   readonly log: Pick<DurableLog, 'saveReady' | 'endBatch'>
   readonly applier: Applier
+  readonly backend: Pick<BackendCommits, 'handleApplied' | 'isCommitting'>
 }
 
 export class RaftLoop {
@@ -35,7 +37,7 @@ export class RaftLoop {
 
   /** Runs once after each batch of messages. */
   run(ctx: MemberContext): void {
-    const { raft, proposals, configChanges, reads, outbox, log, applier } = this.#deps
+    const { raft, proposals, configChanges, reads, outbox, log, applier, backend } = this.#deps
     // 1. All queued writes become one log entry, and all queued reads share one request for a read index.
     proposals.proposeBatch(ctx)
     configChanges.promoteRejoined(ctx.self)
@@ -50,12 +52,13 @@ export class RaftLoop {
       // 4. Committed entries are applied, and the result of each command goes to the client that waits for it.
       if (ready.snapshot !== null) applier.installSnapshot(ctx, ready.snapshot)
       for (const entry of ready.committed) applier.applyEntry(ctx, entry, proposals.respond)
+      if (ready.committed.length > 0) backend.handleApplied(ctx)
       reads.handleReady(ctx, ready)
       raft.saved() // The save is only recorded so far, but every effect that follows from it waits for the sync.
     }
     log.endBatch()
     // 5. Reads are served once their index is applied. Writes that wait at a deposed leader fail as indeterminate.
-    reads.serveApplied()
+    if (!backend.isCommitting) reads.serveApplied()
     proposals.failIfDeposed(ctx)
   }
 }

@@ -61,6 +61,7 @@ const createDiskActor = (journal: Journal): Actor<DiskProtocol, void, null> => (
     readFile: (_ctx, _state, { name }) => runOperation(journal, () => journal.readFile(name)),
     readPart: (_ctx, _state, { name, offset, length }) =>
       runOperation(journal, () => journal.readPart(name, offset, length)),
+    sync: () => runOperation(journal, () => undefined),
     removeFile: (_ctx, _state, { name }) => runOperation(journal, () => journal.removeFile(name))
   }
 })

@@ -11,6 +11,7 @@ import { forwardToLeader } from '../consensus/forwarding.js'
 import type { Proposals } from '../consensus/proposals.js'
 import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type { ContextFor, HandlerResult, RequestContext, ResultFor } from '../context.js'
+import type { BackendCommits } from '../disk/backend-commits.js'
 import type { FullDisks } from '../disk/full-disks.js'
 import type { CommandResponse, Proposal } from '../protocol.js'
 import { noSpaceLeft, notLeader } from '../rejections.js'
@@ -25,6 +26,7 @@ interface Dependencies {
   readonly fullDisks: Pick<FullDisks, 'canCommit'>
   readonly quota: Pick<Quota, 'checkInternalWrite' | 'checkExternalWrite'>
   readonly proposals: Pick<Proposals, 'enqueue' | 'pendingCount'>
+  readonly backend: Pick<BackendCommits, 'isActive' | 'awaitCommit'>
 }
 
 const pendingMax = 100_000
@@ -48,10 +50,11 @@ export class Writes {
     command: Proposal,
     credentials: StoreCaller | undefined
   ): HandlerResult<V> {
-    const { raft, access } = this.#deps
+    const { raft, access, backend } = this.#deps
     const caller = credentials === undefined ? undefined : access.authenticate(ctx, credentials)
     if (caller !== undefined && !('user' in caller)) return caller
-    return raft.isLeader
+    // A leader with a slow disk forwards to itself, so that its responses wait for its backend too.
+    return raft.isLeader && !backend.isActive
       ? this.#admit(ctx, command, caller)
       : (this.#forward(ctx, command, caller) as Flow<V | Rejection>)
   }
@@ -60,14 +63,16 @@ export class Writes {
     return this.#deps.raft.isLeader ? this.#admit(ctx, proposal, proposal.by) : notLeader()
   }
 
-  #forward(
+  *#forward(
     ctx: RequestContext<unknown>,
     command: Proposal,
     caller: Caller | undefined
   ): Flow<CommandResponse | Rejection> {
-    const { raft } = this.#deps
+    const { raft, backend } = this.#deps
     const proposal = caller === undefined ? command : { ...command, by: caller }
-    return forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'propose', proposal))
+    const response = yield* forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'propose', proposal))
+    yield* backend.awaitCommit()
+    return response
   }
 
   #admit<V extends CommandResponse>(
