@@ -6,7 +6,7 @@
 // zone is down, because the problem is then more likely the connection to the control plane (upstream's disruption
 // modes). As upstream, a new controller first removes every NoExecute taint, and then applies them again at that rate.
 
-import type { Attribution, Flow } from '../../../runtime/actor/index.js'
+import { type Attribution, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type ApiResult, indexers, lastChangeOf, resources } from '../../client/index.js'
 import type { Node, Pod, Taint } from '../../kinds/index.js'
 import { findCondition, formatTime, parseTime, semanticEqual } from '../../object/index.js'
@@ -91,7 +91,7 @@ class NodeLifecycleController {
   readonly #nodesToUntaint = new Set<string>()
   #allZonesDown = false
   #isCheckingHealth = false
-  #checkStartedMs = 0
+  #isBeforeTaintPass = false
   /**
    * The clock that measures a node's silence. As upstream's, it is monotonic, so setting the time of day does not move
    * it. Its speed follows `clock scale`, as that of the checks and of the kubelets' heartbeats does.
@@ -152,7 +152,6 @@ class NodeLifecycleController {
   *#checkHealth(wasPaused = false): Flow<void> {
     if (this.#isCheckingHealth) return
     this.#isCheckingHealth = true
-    this.#checkStartedMs = this.#scope.ctx.clusterMs
     this.#registerNodes()
     const responsive: Node[] = []
     const unresponsive: Node[] = []
@@ -160,13 +159,25 @@ class NodeLifecycleController {
       (this.#isHeartbeatOverdue(node, wasPaused) ? unresponsive : responsive).push(node)
     const unchecked = unresponsive.toReversed()
     const checkers = unresponsive.slice(0, workers).map(() => this.#markNodes(unchecked))
+    const pass = checkers.length === 0 ? undefined : this.#scope.ctx.run(this.#taintDuringCheck(unresponsive))
     this.#updateZoneStates(responsive.concat(...(yield* this.#scope.all(checkers))))
+    pass?.cancel()
+    this.#isBeforeTaintPass = false
     this.#isCheckingHealth = false
     this.#checkedStatuses.clear()
     // The cache is read again because a node may have changed during this check. It may not yet show this check's own
     // writes.
     const overdue = new Set(unresponsive)
     for (const node of this.#nodes.store.values()) this.#queueCheckedNode(node, overdue.has(node))
+  }
+
+  /** As upstream, the nodes get their turns for a NoExecute taint in the order in which the check took them. */
+  *#taintDuringCheck(unresponsive: readonly Node[]): Flow<void> {
+    this.#isBeforeTaintPass = true
+    yield* sleep('cluster', taintPassMs)
+    this.#isBeforeTaintPass = false
+    for (const { name = '' } of unresponsive.map(({ metadata }) => metadata))
+      if (this.#checkedStatuses.has(name)) this.#queue.add(name)
   }
 
   /**
@@ -360,12 +371,7 @@ class NodeLifecycleController {
     if (!hasReported(node)) return false
     if (hasEvictionTaint(node)) return true
     // The node is queued again when the health check completes.
-    if (zone === undefined) return false
-    const passInMs = this.#checkStartedMs + taintPassMs - this.#scope.ctx.clusterMs
-    if (this.#isCheckingHealth && passInMs > 0) {
-      this.#queue.addAfter(node.metadata.name ?? '', passInMs, 'cluster')
-      return false
-    }
+    if (zone === undefined || this.#isBeforeTaintPass) return false
     refill(zone, this.#scope.ctx.clusterMs)
     if (zone.perSecond > 0 && zone.tokens >= 1) {
       zone.tokens = 0
