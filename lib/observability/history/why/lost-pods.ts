@@ -14,7 +14,7 @@ const podControllers: ReadonlyMap<string, string> = new Map([
   ['Job.batch', 'job-controller']
 ])
 
-/** Returns the write that deleted or failed that pod. */
+/** Returns the write that deleted or ended that pod. */
 export function findLastPodLoss(history: History, workload: string): Write | undefined {
   const controller = podControllers.get(workload.slice(0, workload.indexOf('/')))
   if (controller === undefined) return undefined
@@ -39,7 +39,9 @@ function isLoss(history: History, { entry }: Write, controller: string): boolean
   const { changes, state, from = '' } = entry
   const before = history.write(entry.previous)?.entry.state
   if (before?.terminating !== undefined || before?.phase === 'Failed' || before?.phase === 'Succeeded') return false
-  if (changes.includes('phase') && state?.phase === 'Failed') return true
+  // A pod that its kubelet evicts succeeds if it exits with 0. Only a Job expects its pods to end.
+  const hasSucceeded = state?.phase === 'Succeeded' && controller !== 'job-controller'
+  if (changes.includes('phase') && (state?.phase === 'Failed' || hasSucceeded)) return true
   if (!changes.includes('terminating') && !changes.includes('deleted')) return false
   // A DaemonSet also deletes a pod because its node has changed.
   const isChangeOfNode = (cause: Cause): boolean =>
