@@ -8,7 +8,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { formatDuration } from '../../../runtime/std/index.js'
 import { type ApiError, type ApiResult, forEachPage, lastChangeOf, ok, resources } from '../../client/index.js'
 import type { Namespace } from '../../kinds/index.js'
-import { type ApiObject, isBeingDeleted, semanticEqual } from '../../object/index.js'
+import { type ApiObject, isBeingDeleted, parseTime, semanticEqual } from '../../object/index.js'
 import {
   type ControllerDefinition,
   type ControllerScope,
@@ -88,7 +88,7 @@ class NamespaceController {
     )
     this.#scope.holds.set(namespace, holdOfNamespace(report))
     const failures = [...report.discoveryFailures, ...report.deletionFailures]
-    const isOverdue = failures.length === 0 && !this.#scheduleRecheck(name, report.remaining)
+    const isOverdue = failures.length === 0 && !this.#scheduleRecheck(namespace, report.remaining)
     const conditions = [...namespaceConditions(namespace.status?.conditions, report, ctx.clusterMs)]
     const status = { ...namespace.status, phase: 'Terminating', conditions }
     if (!semanticEqual(status, namespace.status)) {
@@ -109,11 +109,13 @@ class NamespaceController {
   }
 
   /** Returns false if the objects are overdue, which leaves the time of the next check to the queue's backoff. */
-  #scheduleRecheck(name: string, remaining: readonly RemainingObjects[]): boolean {
+  #scheduleRecheck({ metadata }: Namespace, remaining: readonly RemainingObjects[]): boolean {
     if (remaining.length === 0) return true
     const { ctx, options } = this.#scope
+    const { name = '', deletionTimestamp = '' } = metadata
+    const deletedForMs = ctx.clusterMs - (parseTime(deletionTimestamp) ?? ctx.clusterMs)
     const waitedMs = Math.max(0, ctx.clusterMs - (this.#sinceMs.get(name) ?? ctx.clusterMs))
-    const delayMs = recheckDelayMs(remaining, waitedMs, options.namespaceRecheckMsMax)
+    const delayMs = recheckDelayMs(remaining, waitedMs, options.namespaceRecheckMsMax, deletedForMs)
     if (delayMs !== undefined) this.#queue.addAfter(name, delayMs, 'monotonic')
     return delayMs !== undefined
   }

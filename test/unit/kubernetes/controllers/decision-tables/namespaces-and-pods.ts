@@ -119,4 +119,6 @@ t.test('a terminating namespace is checked again after half the time that its ob
     [held, 60_000, 20, 8_000]
   ])
     t.equal(recheckDelayMs([{ resource: resources.pods, objects: [{ metadata }] }], waitedMs, firstMsMax), expected)
+  const overdue = [{ resource: resources.pods, objects: [{ metadata: stopping }] }]
+  t.equal(recheckDelayMs(overdue, 0, unlimited, 30_000), undefined, 'the grace period counts from the deletion')
 })
