@@ -59,6 +59,8 @@ t.test('reads wait while a member with a slow disk commits its backend', async t
   const cluster = new Cluster({ nodes: 0, stores: 1 })
   cluster.request('POST', configMaps, { metadata: { name: 'read' } })
   cluster.inject('slow-disk', ['control-0/store'], { delayMs: 1500 })
+  // A member learns from its first save that its disk is slow.
+  write(cluster)
   write(cluster)
   cluster.wait(0.2)
   t.ok(read(cluster).seconds >= 2, 'a read waits for two syncs')
