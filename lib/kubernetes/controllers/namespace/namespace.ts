@@ -57,7 +57,10 @@ class NamespaceController {
     }
     this.#namespaces.addHandler({
       add: enqueueIfTerminating,
-      update: (_, namespace) => enqueueIfTerminating(namespace),
+      update(old, namespace) {
+        // The reconcile that wrote a status has scheduled the next one.
+        if (!isBeingDeleted(old) || semanticEqual(old.status, namespace.status)) enqueueIfTerminating(namespace)
+      },
       delete: ({ metadata }) => void this.#sinceMs.delete(metadata.name ?? '')
     })
     scope.endHoldsOnDeletion(this.#namespaces)
@@ -88,10 +91,11 @@ class NamespaceController {
     )
     this.#scope.holds.set(namespace, holdOfNamespace(report))
     const failures = [...report.discoveryFailures, ...report.deletionFailures]
-    const isOverdue = failures.length === 0 && !this.#scheduleRecheck(namespace, report.remaining)
     const conditions = [...namespaceConditions(namespace.status?.conditions, report, ctx.clusterMs)]
     const status = { ...namespace.status, phase: 'Terminating', conditions }
-    if (!semanticEqual(status, namespace.status)) {
+    const hasNewStatus = !semanticEqual(status, namespace.status)
+    const isOverdue = failures.length === 0 && !this.#scheduleRecheck(namespace, report.remaining, hasNewStatus)
+    if (hasNewStatus) {
       const updated = yield* client.updateStatus(resources.namespaces, { ...namespace, status })
       if (!updated.ok) return 'retry'
       namespace = updated.value
@@ -109,15 +113,18 @@ class NamespaceController {
   }
 
   /** Returns false if the objects are overdue, which leaves the time of the next check to the queue's backoff. */
-  #scheduleRecheck({ metadata }: Namespace, remaining: readonly RemainingObjects[]): boolean {
+  #scheduleRecheck({ metadata }: Namespace, remaining: readonly RemainingObjects[], hasNewStatus: boolean): boolean {
     if (remaining.length === 0) return true
     const { ctx, options } = this.#scope
     const { name = '', deletionTimestamp = '' } = metadata
     const deletedForMs = ctx.clusterMs - (parseTime(deletionTimestamp) ?? ctx.clusterMs)
     const waitedMs = Math.max(0, ctx.clusterMs - (this.#sinceMs.get(name) ?? ctx.clusterMs))
     const delayMs = recheckDelayMs(remaining, waitedMs, options.namespaceRecheckMsMax, deletedForMs)
-    if (delayMs !== undefined) this.#queue.addAfter(name, delayMs, 'monotonic')
-    return delayMs !== undefined
+    if (delayMs === undefined) return false
+    // Upstream also queues a namespace for its own write of the status, and keeps only the earlier of the two times.
+    if (hasNewStatus && options.namespaceDelayMs < delayMs) this.#queue.addAwaited(name, options.namespaceDelayMs)
+    else this.#queue.addAfter(name, delayMs, 'monotonic')
+    return true
   }
 
   *#deleteAllContent(namespace: string): Flow<NamespaceContentReport> {
