@@ -89,11 +89,12 @@ export class PodAdmission {
   }
 
   /**
-   * Checks a pod from before a restart. Upstream admits all pods again at each start, so a label or a taint that was
-   * changed long ago ends them then.
+   * Checks a pod from before a restart. Upstream admits all pods again at each start, so a label, a taint or
+   * pressure that came after their admission ends them then.
    */
   readmit(pod: Pod): PodRejection | undefined {
-    return checkNodeAffinity(pod, this.#node) ?? checkTaints(pod, this.#node)
+    const pressure = this.#pressure.checkAdmission(pod, this.#host.ctx.clusterMs)
+    return pressure ?? checkNodeAffinity(pod, this.#node) ?? checkTaints(pod, this.#node)
   }
 
   #decide(pod: Pod, node: KnownNode, runningPods: () => readonly Pod[]): AdmissionVerdict {
