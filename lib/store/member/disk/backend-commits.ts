@@ -1,8 +1,8 @@
 // Makes a slow disk hold up requests as it does in etcd, which keeps its keys in a second file, the backend.
 //
 // etcd commits the applied entries to that file every 100 ms, with two syncs. Meanwhile, it neither applies entries nor
-// reads keys, although Raft goes on (server/storage/backend). A member here has its keys in memory. So it only waits for
-// two syncs, and holds back its responses and watch events for that long.
+// reads keys, although Raft goes on (server/storage/backend). A member here has its keys in memory. So it only waits
+// for two syncs, and holds back its responses and watch events for that long.
 
 import { disk } from '../../../io/disk/index.js'
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
