@@ -1,4 +1,4 @@
-// The container actor is one run of one stand-in container. The `containers` actor spawns it. It handles the kubelet's
+// The container actor is one run of one stand-in container. The `shim` actor spawns it. It handles the kubelet's
 // requests, and events from the ports that provide its network, shell, module or host program.
 //
 // The logic is in lib/containers/stand-in/container.ts.
@@ -52,7 +52,7 @@ export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
   ports: [httpPort, grpcPort, socketsPort, shellPort, modulePort, programPort, cryptoPort, podDiskPort],
   init: (ctx, args) => new StandInContainer(ctx, args),
   on: {
-    // Requests from the kubelet and the container runtime.
+    // Requests from the kubelet and the shim.
     started: (ctx, state) => state.waitForStart(() => ctx.defer()),
     stop: (_ctx, state, { signal }) => state.stop(signal),
     crash: (_ctx, state, { exitCode }) => state.crash(exitCode),
@@ -142,16 +142,15 @@ const notRunning = ({ args }: StandInContainer): Rejection =>
   reject('not running', `container ${args.config.name} is not running`)
 
 /**
- * Asks the runtime which processes of other containers this container can see. With `signal`, the runtime signals the
+ * Asks the shim which processes of other containers this container can see. With `signal`, the shim signals the
  * process with that pid, and returns only that process.
  */
 function* queryVisibleProcesses(
-  { config, containers }: ContainerArgs,
+  { config, shim }: ContainerArgs,
   signal?: ProcessSignal
 ): Flow<readonly VisibleProcess[]> {
   const { sight } = config
   const reply =
-    sight &&
-    (yield* ask(containers, processListTimeoutMs, 'neighbours', { config, sight, ...(signal && { told: signal }) }))
+    sight && (yield* ask(shim, processListTimeoutMs, 'neighbours', { config, sight, ...(signal && { told: signal }) }))
   return reply?.ok ? reply.value : []
 }

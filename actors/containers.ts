@@ -1,78 +1,42 @@
-// The containers actor is the runtime for the stand-in containers of one machine. It serves the kubelet as containerd
-// does. It runs in its own thread, so the containers survive a restart of the kubelet.
-//
-// It spawns a `container` actor for each container, and stores volumes through the shell port. Its protocol and logic
-// are in lib/containers/stand-in: see protocol.ts, machine-containers.ts and machine-volumes.ts.
+// The containers actor is the runtime of one machine's stand-ins or simulated containers. It serves the kubelet as
+// containerd does. The containers belong to the machine's shim, so they keep running while this actor is dead or hung.
 
+import { type ContainerEvents, type RuntimeService, shimAddress } from '../lib/containers/runtime/index.js'
 import {
-  type ContainersProtocol,
-  MachineVolumes,
-  StandInContainers,
-  type StandInContainersOptions
-} from '../lib/containers/stand-in/index.js'
-import type { Actor, Ref } from '../lib/runtime/actor/index.js'
-import { container } from './container.js'
-import type { Revisable, SupervisorProtocol } from './supervisor.js'
+  type Actor,
+  ask,
+  type Flow,
+  machineOf,
+  type Outcome,
+  propagateFailure,
+  type Ref,
+  type Rejection
+} from '../lib/runtime/actor/index.js'
 
-export interface ContainersArgs extends StandInContainersOptions {
-  /**
-   * The DNS server to start together with the first container. It then has its records even if the API fails before the
-   * first lookup.
-   */
-  readonly dns?: { readonly actor: string; readonly supervisor: Ref<SupervisorProtocol> }
+type Protocol = RuntimeService & Pick<ContainerEvents, 'containerExited'>
+
+interface Peers {
+  readonly shim: Ref<RuntimeService>
+  readonly kubelet: Ref<ContainerEvents>
 }
 
-interface ContainersState {
-  readonly children: StandInContainers
-  readonly volumes: MachineVolumes
+function* relay<V>(request: Flow<Outcome<V>>): Flow<V | Rejection> {
+  const outcome = yield* request
+  return outcome.ok ? outcome.value : propagateFailure(outcome.error)
 }
 
-export const containers: Actor<ContainersProtocol & Revisable<ContainersArgs>, ContainersArgs, ContainersState> = {
+export const containers: Actor<Protocol, Record<never, never>, Peers> = {
   name: 'containers',
-  // Container actors run in the same thread. Their I/O ports are declared here, so that the thread loads them when it
-  // starts.
-  ports: container.ports as NonNullable<typeof container.ports>,
-  init(ctx, args) {
-    if (args.dns !== undefined) ctx.tell(args.dns.supervisor, 'need', { address: args.dns.actor })
-    const volumes = new MachineVolumes(ctx)
-    const children = new StandInContainers(ctx, args, volumes, (address, childArgs, options) =>
-      ctx.spawn(address, container, childArgs, options)
-    )
-    return { children, volumes }
-  },
+  init: ({ self }) => ({
+    shim: shimAddress(machineOf(self)),
+    kubelet: `${machineOf(self)}/kubelet` as Ref<ContainerEvents>
+  }),
   on: {
-    // The kubelet's requests about containers.
-    start: (_ctx, { children }, config) => children.start(config),
-    list: (_ctx, { children }) => children.list(),
+    start: (ctx, { shim }, config) => relay(ask(shim, ctx.leftMs, 'start', config)),
+    list: (ctx, { shim }) => relay(ask(shim, ctx.leftMs, 'list')),
+    remove: (ctx, { shim }, container) => ctx.tell(shim, 'remove', container),
     ping: () => undefined,
-    setPaused: (_ctx, { children }, { id, isPaused }) => children.setPaused(id, isPaused),
-    resumeThread: (_ctx, { children }, { id }) => children.resumeThread(id),
-    remove: (_ctx, { children }, { id }) => children.remove(id),
-
-    // The kubelet's requests about volumes.
-    openVolume: (_ctx, { volumes }, volume) => volumes.open(volume),
-    provide: (_ctx, { volumes }, request) => volumes.provide(request),
-    readVolumeFile: (_ctx, { volumes }, file) => volumes.readFile(file),
-    measure: (_ctx, { volumes }, request) => volumes.measure(request),
-    forget: (_ctx, { volumes }, volume) => volumes.remove(volume),
-    *refresh(_ctx, { children, volumes }, changed) {
-      const rejection = yield* volumes.refresh(changed)
-      if (rejection === undefined) children.notifyVolumesChanged(changed)
-      return rejection
-    },
-
-    // Messages from the containers.
-    exited: (_ctx, { children }, report) => children.handleExit(report),
-    neighbours(_ctx, { children }, { config, sight: visibility, told: signal }) {
-      const processes = children.visibleProcesses(config, visibility)
-      return signal === undefined ? processes : children.signalProcess(processes, signal)
-    },
-
-    // The supervisor sends new arguments when the user's images change.
-    revise(_ctx, { children }, args) {
-      children.setOptions(args)
-      return {}
-    }
+    containerExited: (ctx, { kubelet }, report) => ctx.tell(kubelet, 'containerExited', report)
   },
-  down: (_ctx, { children }, address, reason) => children.handleActorDeath(address, reason)
+  pausing: (ctx, { kubelet }) => ctx.tell(kubelet, 'checkRuntime')
 }

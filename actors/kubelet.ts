@@ -96,6 +96,7 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
     areImagesSimulated: (_ctx, { workers }, { namespace, name, images }) =>
       images.every(image => workers.find(namespace, name)?.runtime.standInFor(image)?.simulated === true),
     containerExited: (_ctx, { runtimeMonitor }, report) => runtimeMonitor.handleExit(report),
+    checkRuntime: (ctx, { runtimeMonitor }) => runtimeMonitor.handleWarning(ctx.from),
     signalIgnored: (_ctx, { workers }, { pod, name }) => workers.get(pod.uid)?.containers.handleIgnoredSignal(name),
     revise(_ctx, state, { images }) {
       state.images = images

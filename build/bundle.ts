@@ -19,7 +19,7 @@ import { checkout, dist, pathPattern } from './paths.js'
 
 /** Supervisors run in the main thread. The others here use the bundle of another actor. */
 const threadStarters = catalog.filter(
-  name => !['supervisor', 'controller', 'container', 'prober', 'workload-clients'].includes(name)
+  name => !['supervisor', 'controller', 'container', 'containers', 'prober', 'workload-clients'].includes(name)
 )
 /** The actors in each thread's bundle, by the bundle's name. */
 const threadBundles: Readonly<Record<string, readonly string[]>> = {
@@ -84,7 +84,7 @@ export async function bundle(): Promise<void> {
     await buildDashboard()
   ]
   writeLicenses(metafiles.flat(), `${outdir}/LICENSES.txt`)
-  if (hasSourceMaps) return writeFileSync(`${outdir}/thread-container.cjs`, "require('./thread-containers.cjs')\n")
+  if (hasSourceMaps) return writeFileSync(`${outdir}/thread-container.cjs`, "require('./thread-shim.cjs')\n")
   writeContainerThread(outdir)
   await warmCaches(outdir)
 }
@@ -232,15 +232,15 @@ async function precompile({ name, file }: Program, outdir: string): Promise<void
 }
 
 /**
- * A container that runs a JS module has its own thread. That thread uses the `containers` bundle with a separate code
+ * A container that runs a JS module has its own thread. That thread uses the `shim` bundle with a separate code
  * cache, because the usual cache holds much code that it never calls.
  */
 function writeContainerThread(outdir: string): void {
-  const cache = new Script(readFileSync(`${outdir}/code-containers.js`, 'latin1'), {
-    filename: 'code-containers.js'
+  const cache = new Script(readFileSync(`${outdir}/code-shim.js`, 'latin1'), {
+    filename: 'code-shim.js'
   }).createCachedData()
   writeFileSync(`${outdir}/${coldCacheName('container')}`, cache)
-  writeFileSync(`${outdir}/thread-container.cjs`, loaderSource(outdir, 'container', 'containers'))
+  writeFileSync(`${outdir}/thread-container.cjs`, loaderSource(outdir, 'container', 'shim'))
 }
 
 /**

@@ -7,7 +7,7 @@ import { machineOf } from '../../lib/runtime/actor/index.js'
 import { toPrintableLine } from '../../lib/runtime/std/index.js'
 
 const machineStateTexts = { up: 'is running again', paused: 'is paused', down: 'is down' } as const
-const transientActors = new Set(['controller', 'container', 'containers', 'runc'])
+const transientActors = new Set(['controller', 'container', 'containers', 'shim', 'runc'])
 const stateOf = ({ state, ready }: ActorLine): string =>
   state === 'running' && ready === false ? 'is not ready' : `is ${state}`
 

@@ -203,7 +203,8 @@ const formatLoad = ({ unit, min, max }: Load): string =>
 function summarizeActors(actors: readonly ActorLine[]): MachineContents {
   const running = actors.filter(({ state }) => state === 'running' || state === 'paused')
   const count = (name: string): number => running.filter(({ actor }) => actor === name).length
-  const components = running.filter(({ actor }) => !['controller', 'container', 'containers', 'runc'].includes(actor))
+  const unlisted = ['controller', 'container', 'containers', 'shim', 'simulated-shim', 'runc']
+  const components = running.filter(({ actor }) => !unlisted.includes(actor))
   const kubelet = running.find(({ actor }) => actor === 'kubelet')
   const load = (unit: Load['unit'], number: number): Load => ({ unit, min: number, max: number })
   return {

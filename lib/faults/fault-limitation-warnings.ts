@@ -54,10 +54,10 @@ export function runtimeWarnings(
   return affectsPods && present.length > 0 ? [describe(describeRuntimes(present))] : []
 }
 
-/** The actor `containers` runs every kind of container except real ones, which its name does not reveal. */
+/** The actors `containers` and `shim` serve every kind of container except real ones. */
 export function realContainerWarnings({ parts }: AffectedTargets, { runtimes = [] }: FaultTopology): string[] {
   const names = parts.map(({ name }) => name)
-  const missed = names.map(name => name.replace(/\/containers$/, '/runc')).filter(name => !names.includes(name))
+  const missed = names.map(name => name.replace(/\/(containers|shim)$/, '/runc')).filter(name => !names.includes(name))
   return runtimes.includes('runc') && missed.length > 0
     ? [`real containers keep running: to hit them, name ${formatNames(missed)}`]
     : []

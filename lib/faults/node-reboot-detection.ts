@@ -1,5 +1,4 @@
-// Distinguishes a restart of a node from a restart of only its kubelet. Simulated containers survive a kubelet restart,
-// but not a node restart.
+// Distinguishes a restart of a node from a restart of only its kubelet. The kubelet needs that for the Node's boot ID.
 
 import type { HostAction } from './injector-backend-interface.js'
 

@@ -177,9 +177,9 @@ t.test(
       problems.filter(({ level }) => level === 'bad').map(({ subject }) => subject),
       ['worker-1/kube-proxy', 'pods/default/broken']
     )
-    await cluster.chaos.pause('worker-1/containers')
+    await cluster.chaos.pause('worker-1/shim')
     const rejectedCases: [Fault, string[], RegExp][] = [
-      [{ action: 'kill' }, [container], /is in the paused thread worker-1\/containers/],
+      [{ action: 'kill' }, [container], /is in the paused thread worker-1\/shim/],
       [{ action: 'kill' }, ['worker-1/kube-proxy'], /is already down/],
       [{ action: 'kill', power: true }, [controller], /has no power of its own/],
       [{ action: 'kill' }, ['root/cluster'], /supervises the others/],
@@ -240,6 +240,7 @@ t.test(
       ['worker-1', podWorkOn('worker-1'), faultsWithLinkFailures],
       ['worker-2/kubelet', podWorkOn('worker-2'), faultsWithPowerLoss],
       ['worker-3/containers', podWorkOn('worker-3'), faultsWithPowerLoss],
+      ['worker-3/shim', podWorkOn('worker-3'), faultsWithPowerLoss],
       ['root/kubelet-9-10', podWorkOn('worker-9'), faultsWithPowerLoss]
     ])
     for (const [target, faults] of [

@@ -3,7 +3,6 @@
 
 import t from 'tap'
 import { Probes } from '../compare/faults/experiment.js'
-import { needsPrograms } from '../compare/faults/matrix/columns.js'
 import { columnResultsOf, judgeColumn } from '../compare/faults/matrix/judge-column.js'
 import { isKnownDifference } from '../compare/faults/matrix/known-differences.js'
 import { isRecorded } from '../compare/faults/matrix/recording.js'
@@ -18,7 +17,7 @@ const results = new Map()
 t.setTimeout(600_000)
 
 // The column without a fault comes first, because the others are compared with it.
-for (const column of open.filter(column => isRecorded(column) && !needsPrograms(column)))
+for (const column of open.filter(isRecorded))
   t.test(`workloads behave as on upstream: ${column.id}`, async t => {
     const experiment = experimentOf(column)
     const run = await Probes.run(experiment, new SimulatedPlane(experiment, 1))

@@ -10,9 +10,9 @@ import {
 } from '../../kubernetes/kubelet/index.js'
 import { type Context, machineOf } from '../../runtime/actor/index.js'
 import { findModule, hasExplicitlyMissingTag, imageResolver, type ModuleImage } from '../images/index.js'
-import { type ActorRuntimeOptions, RuncRuntime, runcAddress } from '../runtime/index.js'
-import { ModelledRuntime, SimulatedRuntime } from '../simulated/index.js'
-import { containersThread, StandInRuntime } from '../stand-in/index.js'
+import { type ActorRuntimeOptions, RuncRuntime, runcAddress, runtimeAddress, shimAddress } from '../runtime/index.js'
+import { SimulatedRuntime } from '../simulated/index.js'
+import { StandInRuntime } from '../stand-in/index.js'
 
 export interface NodeRuntimesOptions extends Pick<KubeletOptions, 'runtime' | 'tls'> {
   /** The start delay of simulated containers, on the cluster's clock. The default is 0. */
@@ -49,22 +49,32 @@ export function createNodeRuntimes(
     const pulled = resolve(image, currentImages())
     return pulled.ok && tls ? { ...pulled, kubeletCertificate: { certPem: tls.certPem, keyPem: tls.keyPem } } : pulled
   }
+  const machine = machineOf(ctx.self)
+  const { listenAfterMs } = options
+  const actorOptions = (
+    actor: ActorRuntimeOptions['actor'],
+    shim: ActorRuntimeOptions['shim'],
+    runtime: () => ContainerRuntime
+  ) => ({
+    machine,
+    actor,
+    shim,
+    onRunning: () => listener.actorResponded({ address: actor, shim, runtime: runtime() }),
+    onUnresponsive: () => listener.actorFailed({ address: actor, shim, runtime: runtime() })
+  })
+  const [runtime, shim] = [runtimeAddress(machine), shimAddress(machine)]
   if (options.runtime === 'simulated') {
-    const { listenAfterMs } = options
-    const own = { startDelayMs, onExited: listener.containerExited, pull, isMissing: hasExplicitlyMissingTag, boot }
-    const simulated =
-      listenAfterMs === undefined ? new SimulatedRuntime(ctx, own) : new ModelledRuntime(ctx, own, listenAfterMs)
+    const simulated: ContainerRuntime = new SimulatedRuntime(ctx, {
+      ...actorOptions(runtime, shim, () => simulated),
+      startDelayMs,
+      listenAfterMs,
+      boot,
+      pull,
+      isMissing: hasExplicitlyMissingTag
+    })
     return new NodeRuntimes([simulated], isUserImage)
   }
 
-  const machine = machineOf(ctx.self)
-  const actorOptions = <A extends ActorRuntimeOptions['actor']>(actor: A, runtime: () => ContainerRuntime) => ({
-    machine,
-    actor,
-    ensureStarted: () => startActor(actor),
-    onRunning: () => listener.actorResponded(actor, runtime()),
-    onUnresponsive: () => listener.actorFailed(actor, runtime())
-  })
   const pullMock = (image: string): PullResult => {
     const pulled = pull(image)
     if (pulled.ok) return { ...pulled, isMock: isUserImage(image) }
@@ -73,13 +83,18 @@ export function createNodeRuntimes(
       : { ok: true, image, imageId: image, simulated: true }
   }
   const standIn: ContainerRuntime = new StandInRuntime(ctx, {
-    ...actorOptions(containersThread(machine), () => standIn),
+    ...actorOptions(runtime, shim, () => standIn),
+    ensureStarted() {
+      startActor(shim)
+      startActor(runtime)
+    },
     pull: runsMocks ? pullMock : pull,
     runsMocks
   })
   if (options.runtime !== 'runc') return new NodeRuntimes([standIn], isUserImage)
   const runc: ContainerRuntime = new RuncRuntime(ctx, {
-    ...actorOptions(runcAddress(machine), () => runc),
+    ...actorOptions(runcAddress(machine), runcAddress(machine), () => runc),
+    ensureStarted: () => startActor(runcAddress(machine)),
     onStatusChanged: listener.statusChanged
   })
   return new NodeRuntimes([runc, standIn], isUserImage)

@@ -1,7 +1,7 @@
 // Defines the I/O port for the directories that pods have on their node's disk. They hold container logs and emptyDirs,
 // and outlast a restart of the node.
 
-import type { ContainerConfig, LogOptions } from '../../kubernetes/kubelet/index.js'
+import type { ContainerConfig, LogOptions, RunOnDisk } from '../../kubernetes/kubelet/index.js'
 import type { Context, PortKind, Stream } from '../../runtime/actor/index.js'
 import type { LogBuffer, LogLine } from './log-buffer.js'
 
@@ -12,7 +12,7 @@ export interface PodDiskProtocol {
    * Creates a log for the calling container, to which `appendLog` then writes. It removes that container's older logs,
    * except the previous one.
    */
-  createLog(container: Pick<ContainerConfig, 'id' | 'name' | 'attempt'> & { readonly uid: string }): void
+  createLog(container: RunOnDisk & { readonly uid: string }): void
   appendLog(lines: readonly LogLine[]): void
   /**
    * Streams the log as it currently is on disk, without following it. Rejects with `not found` if there is no such log.
@@ -24,8 +24,8 @@ export interface PodDiskProtocol {
 
 export interface PodOnDisk {
   readonly uid: string
-  /** The IDs of the containers that have a log. */
-  readonly ids: readonly string[]
+  /** The containers that have a log. */
+  readonly runs: readonly RunOnDisk[]
 }
 
 /** Copies the log of one container to the disk. */

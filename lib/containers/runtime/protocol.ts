@@ -1,9 +1,9 @@
 // The messages between a kubelet and a container runtime that is an actor on another thread. They are modelled on the
 // Container Runtime Interface.
 //
-// The runtime has one actor per machine, with one child actor per container. It outlives its kubelet. If it dies, its
-// sandboxes and containers are lost. The detail of a rejection is shown to the user, in an event and in the pod's
-// status.
+// A machine's runtime outlives its kubelet. Its containers belong to its shim, which outlives both, and they are lost
+// if the shim dies. The actor `runc` is its own shim. The detail of a rejection is shown to the user, in an event and
+// in the pod's status.
 
 import type {
   ContainerConfig,
@@ -16,6 +16,7 @@ import type {
   ImagePull,
   ImageStatus,
   ListedImage,
+  MinimalContainerConfig,
   ObservedUsage,
   OpenedVolume,
   PullProgress,
@@ -65,22 +66,26 @@ export interface ImageService {
   listImages(): readonly ListedImage[]
 }
 
-export interface ContainerService {
+export interface RuntimeService<Config = ContainerConfig> {
   /**
    * Creates and starts a container in the sandbox of `config.pod.uid`. Rejects with `exists`, `unfit`
    * (CreateContainerConfigError) or `failed`. If the program cannot be started, the reply is a report with exit code
    * 128 and the reason `StartError`.
    */
-  start(config: ContainerConfig): ContainerReport
+  start(config: Config): ContainerReport
   list(): readonly ContainerReport[]
-  /** Replies at once, which shows that the runtime is alive. */
+  /** Replies at once, which shows that the actor is alive. */
   ping(): void
+  /** Kills the container if it is running, and removes it along with its log. */
+  remove(container: { readonly id: string }): void
+}
+
+/** The messages that every shim accepts. */
+export interface ContainerService<Config = ContainerConfig> extends RuntimeService<Config> {
   /**
    * Replies once the container's processes are frozen or thawed. It is not an error if the container is not running.
    */
   setPaused(container: { readonly id: string; readonly isPaused: boolean }): void
-  /** Kills the container if it is running, and removes it along with its log. */
-  remove(container: { readonly id: string }): void
 }
 
 export interface VolumeService {
@@ -129,6 +134,8 @@ export interface LimitedContainer extends RunningContainer {
 /** The messages that the runtime sends to the kubelet, whose address is `MACHINE/kubelet`. */
 export interface ContainerEvents {
   containerExited(report: ContainerReport): void
+  /** The runtime may stop responding. This saves every kubelet from polling, as upstream's does. */
+  checkRuntime(): void
   /** The container has no handler for a signal, and runs on. Only stand-ins can tell. */
   signalIgnored(container: ContainerReport['config']): void
 }
@@ -143,7 +150,7 @@ export function reportedConfig({
   image,
   imageId,
   imageAsked
-}: ContainerConfig): ContainerReport['config'] {
+}: MinimalContainerConfig): ContainerReport['config'] {
   return { id, pod, name, attempt, init, image, imageId, imageAsked }
 }
 
@@ -164,5 +171,11 @@ export function containerFacts({ pod, name, attempt }: ContainerConfig, hasExite
  */
 export const containerAddress = <Protocol = RunningContainer>(machine: string, id: string): Ref<Protocol> =>
   `${machine}/container-${id.slice(id.indexOf('//') + 2).slice(0, 20)}` as Ref<Protocol>
+
+export const runtimeAddress = (machine: string) =>
+  `${machine}/containers` as Ref<RuntimeService<MinimalContainerConfig> & Pick<ContainerEvents, 'containerExited'>>
+
+export const shimAddress = <Protocol = ContainerService & VolumeService>(machine: string): Ref<Protocol> =>
+  `${machine}/shim` as Ref<Protocol>
 
 export const runcAddress = (machine: string): Ref<RuntimeProtocol> => `${machine}/runc` as Ref<RuntimeProtocol>

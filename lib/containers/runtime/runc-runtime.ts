@@ -18,20 +18,23 @@ import type {
 } from '../../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Outcome, open, type Ref } from '../../runtime/actor/index.js'
 import { credentialsForImage, formatImage, invalidImageNameMessage, parseImage } from '../registry/index.js'
-import { ActorRuntime, type ActorRuntimeContext, type ActorRuntimeOptions } from './actor-backed-container-runtime.js'
+import {
+  type ActorRuntimeContext,
+  type ActorRuntimeOptions,
+  queryTimeoutMs,
+  runtimeTimeoutMs
+} from './actor-runtime.js'
 import { type CpuSample, nextCpuSample } from './cpu-rate.js'
-import { containerAddress, type LimitedContainer, type RuntimeProtocol } from './protocol.js'
+import { ProgramRuntime } from './program-runtime.js'
+import { containerAddress, type LimitedContainer, type RuntimeProtocol, runcAddress } from './protocol.js'
 import { PullRecords } from './pull-credential-records.js'
 
 export interface RuncRuntimeOptions extends ActorRuntimeOptions {
-  readonly actor: Ref<RuntimeProtocol>
   /** Called when `status` has changed. */
   readonly onStatusChanged: () => void
 }
 
-const startTimeoutMs = 120_000 // The default of upstream's --runtime-request-timeout.
-const sandboxTimeoutMs = 2 * startTimeoutMs
-const listTimeoutMs = 5_000
+const sandboxTimeoutMs = 2 * runtimeTimeoutMs
 const pullPollMs = 200 // How often a pull checks whether it has been cancelled.
 const imagesMax = 50 // The default of upstream's --node-status-max-images.
 
@@ -42,7 +45,7 @@ export const runcCapabilities: RuntimeCapabilities = {
   namespaces: true
 }
 
-export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
+export class RuncRuntime extends ProgramRuntime implements ContainerRuntime {
   readonly name = 'runc'
   readonly capabilities = runcCapabilities
   readonly #ctx: ActorRuntimeContext
@@ -54,27 +57,29 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
   #status: RuntimeStatus | undefined
 
   constructor(ctx: ActorRuntimeContext, options: RuncRuntimeOptions) {
-    super(ctx, options, startTimeoutMs)
+    super(ctx, options)
     this.#ctx = ctx
     this.#options = options
-    this.#actor = options.actor
+    this.#actor = runcAddress(options.machine)
   }
 
   get status(): RuntimeStatus | undefined {
     return this.#status
   }
 
-  override *recover(): Flow<boolean> {
-    if (!(yield* super.recover())) return false
-    const listed = yield* ask(this.#actor, listTimeoutMs, 'listSandboxes')
-    this.#sandboxes = listed.ok ? listed.value : []
-    if (listed.ok) this.#ctx.run(this.#readStatus())
-    return listed.ok || listed.error.code === 'unreachable'
+  override *relist(): Flow<'up' | 'dead' | 'hung'> {
+    const health = yield* super.relist()
+    if (health !== 'up') return health
+    const listed = yield* ask(this.#actor, queryTimeoutMs, 'listSandboxes')
+    if (!listed.ok) return 'hung'
+    this.#sandboxes = listed.value
+    this.#ctx.run(this.#readStatus())
+    return 'up'
   }
 
   *#readStatus(): Flow<void> {
-    const version = yield* ask(this.#actor, listTimeoutMs, 'version')
-    const listed = yield* ask(this.#actor, listTimeoutMs, 'listImages')
+    const version = yield* ask(this.#actor, queryTimeoutMs, 'version')
+    const listed = yield* ask(this.#actor, queryTimeoutMs, 'listImages')
     if (!version.ok || !listed.ok) return
     const images = [...listed.value].sort((a, b) => b.sizeBytes - a.sizeBytes).slice(0, imagesMax)
     const status = { version: `${this.name}://${version.value}`, images }
@@ -85,25 +90,25 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
 
   // Sandboxes ------------------------------------------------------------------------------------------
 
-  sandboxes(): readonly SandboxReport[] {
+  override sandboxes(): readonly SandboxReport[] {
     return this.#sandboxes
   }
 
-  *runSandbox(config: SandboxConfig): Flow<Outcome<SandboxReport>> {
-    const outcome: Outcome<SandboxReport> = yield* this.askWithStartup(() =>
+  override *runSandbox(config: SandboxConfig): Flow<Outcome<SandboxReport>> {
+    const outcome: Outcome<SandboxReport> = yield* this.askRuntime(() =>
       ask(this.#actor, sandboxTimeoutMs, 'runSandbox', config)
     )
     if (this.#status === undefined) this.#ctx.run(this.#readStatus())
     return outcome
   }
 
-  *stopSandbox(uid: string): Flow<Outcome<void>> {
-    const stopped = yield* ask(this.#actor, startTimeoutMs, 'stopSandbox', { uid })
+  override *stopSandbox(uid: string): Flow<Outcome<void>> {
+    const stopped = yield* ask(this.#actor, runtimeTimeoutMs, 'stopSandbox', { uid })
     // If the runtime is not running, its sandboxes no longer exist.
     return stopped.ok || stopped.error.code === 'unreachable' ? { ok: true, value: undefined } : stopped
   }
 
-  removeSandbox(uid: string): void {
+  override removeSandbox(uid: string): void {
     this.#ctx.tell(this.#actor, 'removeSandbox', { uid })
   }
 
@@ -118,8 +123,8 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
     if (reference === undefined)
       return { ok: false, reason: 'InvalidImageName', message: invalidImageNameMessage(name) }
     const image = formatImage(reference)
-    const found: Outcome<ImageStatus | null> = yield* this.askWithStartup(() =>
-      ask(this.#actor, startTimeoutMs, 'imageStatus', { image })
+    const found: Outcome<ImageStatus | null> = yield* this.askRuntime(() =>
+      ask(this.#actor, runtimeTimeoutMs, 'imageStatus', { image })
     )
     if (found.ok) return found.value === null ? undefined : toPullResult(found.value)
     return {
@@ -132,7 +137,7 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
   *similarImages(name: string): Flow<readonly string[]> {
     const reference = parseImage(name)
     const found =
-      reference && (yield* ask(this.#actor, listTimeoutMs, 'similarImages', { image: formatImage(reference) }))
+      reference && (yield* ask(this.#actor, queryTimeoutMs, 'similarImages', { image: formatImage(reference) }))
     return found?.ok === true ? found.value : []
   }
 
@@ -163,7 +168,7 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
 
   /** Returns the image's status, an error message if the pull failed, or undefined if it was cancelled. */
   *#pull(pull: ImagePull, watch: PullOptions['watch']): Flow<ImageStatus | string | undefined> {
-    const opened = yield* this.askWithStartup(() => open(this.#actor, startTimeoutMs, 'pullImage', pull))
+    const opened = yield* this.askRuntime(() => open(this.#actor, runtimeTimeoutMs, 'pullImage', pull))
     if (!opened.ok) return opened.error.detail
     try {
       for (;;) {
@@ -196,7 +201,7 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
   }
 
   resize({ id, resources }: ContainerResize): Flow<Outcome<void>> {
-    return ask(containerAddress<LimitedContainer>(this.#options.machine, id), startTimeoutMs, 'resize', resources)
+    return ask(containerAddress<LimitedContainer>(this.#options.machine, id), runtimeTimeoutMs, 'resize', resources)
   }
 
   /**

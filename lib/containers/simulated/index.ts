@@ -1,4 +1,4 @@
-// A container runtime whose containers consist only of their status, for clusters with thousands of nodes.
+// Containers that consist only of their status, for the simulator and for clusters with thousands of nodes.
 
-export { containerLogEvents, ModelledRuntime } from './modelled-runtime.js'
+export { ContainerTable, type SimulatedShimProtocol } from './container-table.js'
 export { SimulatedRuntime } from './runtime.js'

@@ -1,46 +1,44 @@
-// A container runtime whose containers consist only of their status, for clusters with thousands of nodes.
-//
-// A container starts after a delay and stops on request. It exits by itself only if it has an exit script. It has no
-// log, ports or shell, and its probes always succeed. A restarted kubelet recovers the containers from their pods'
-// status.
+// The kubelet's `ContainerRuntime` for simulated containers, which are rows in the table of their machine's shim. They
+// have no log, files or shell.
 
-import type { ClientContext } from '../../kubernetes/client/index.js'
+import { hookMs, listenAfterAnnotation } from '../../kubernetes/container-environment/index.js'
 import type { Pod } from '../../kubernetes/kinds/index.js'
 import {
-  type ContainerExit,
   type ContainerReport,
   type ContainerRuntime,
   containersOf,
   type ExecResult,
-  type ExitScript,
-  exitScriptOf,
-  isSidecar,
   type MinimalContainerConfig,
   type ObservedUsage,
   type OpenedVolume,
+  type ProgramModel,
   type PulledImage,
   type PullResult,
+  type RunOnDisk,
   type RuntimeCapabilities,
   resolvedFlow,
-  type SandboxConfig,
-  type SandboxReport,
   type SessionResult,
   type SignalName
 } from '../../kubernetes/kubelet/index.js'
-import { parseTime } from '../../kubernetes/object/index.js'
-import { delay, type Flow, type Outcome } from '../../runtime/actor/index.js'
+import { delay, type Flow, type Outcome, type Ref } from '../../runtime/actor/index.js'
+import { parseDuration } from '../../runtime/std/index.js'
+import { ActorRuntime, type ActorRuntimeContext, type ActorRuntimeOptions, shimAddress } from '../runtime/index.js'
+import type { SimulatedConfig, SimulatedShimProtocol } from './container-table.js'
 
-export interface SimulatedRuntimeOptions {
+export interface SimulatedRuntimeOptions extends ActorRuntimeOptions {
   readonly startDelayMs: number // Measured on the cluster's clock.
-  /** Set if the whole machine was down, in which case no containers have survived. */
-  readonly boot?: 'restarted' | 'replaced' | undefined
-  readonly onExited: (report: ContainerReport) => void
+  /** If this is set, containers take as long to start and stop as an ordinary server under upstream's kubelet. */
+  readonly listenAfterMs: number | undefined
+  /** This is set if the whole machine was down. */
+  readonly boot: 'restarted' | 'replaced' | undefined
   readonly pull: (image: string) => PullResult
   /** Returns true for images that must fail to pull. Any other image with a valid name can be pulled. */
   readonly isMissing: (image: string) => boolean
 }
 
-const signalNumbers: Partial<Record<SignalName, number>> = { SIGKILL: 9 }
+/** A pod's first start also creates its sandbox. */
+const modelledStartMs = { first: 400, again: 200 }
+const killedCode = 137
 
 export const simulatedCapabilities: RuntimeCapabilities = {
   programs: false,
@@ -49,91 +47,41 @@ export const simulatedCapabilities: RuntimeCapabilities = {
   namespaces: false
 }
 
-export class SimulatedRuntime implements ContainerRuntime {
+export class SimulatedRuntime extends ActorRuntime<SimulatedConfig> implements ContainerRuntime {
   readonly name = 'simulated'
   readonly capabilities = simulatedCapabilities
-  readonly #ctx: ClientContext
+  readonly model?: ProgramModel
+  readonly #ctx: ActorRuntimeContext
   readonly #options: SimulatedRuntimeOptions
-  readonly #containers = new Map<string, ContainerReport>()
-  /** The paused containers, each with the code that it exits with once it is resumed, if any. */
-  readonly #paused = new Map<string, number | undefined>()
+  readonly #shim: Ref<SimulatedShimProtocol>
+  /** When each modelled container listens, until it is seen to. It then goes on, even if the clock is set back. */
+  readonly #listensAtMs = new Map<string, number>()
 
-  constructor(ctx: ClientContext, options: SimulatedRuntimeOptions) {
+  constructor(ctx: ActorRuntimeContext, options: SimulatedRuntimeOptions) {
+    super(ctx, options)
     this.#ctx = ctx
     this.#options = options
+    this.#shim = shimAddress(options.machine)
+    if (options.listenAfterMs !== undefined) this.model = { hookMs, isListening: id => this.#isListening(id) }
   }
 
-  recover(): Flow<boolean> {
-    return resolvedFlow(true)
+  override *recover(): Flow<boolean> {
+    const isRecovered = yield* super.recover()
+    for (const report of this.orphanedContainers(new Set())) this.#track(report)
+    return isRecovered
   }
 
-  recoveredContainers(pod: Pod): readonly ContainerReport[] {
-    const reports: ContainerReport[] = []
-    const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])]
-    for (const container of containersOf(pod)) {
-      const { name } = container
-      const status = statuses.find(candidate => candidate.name === name)
-      const running = status?.state?.running
-      if (status === undefined || running === undefined) continue
-      const existing = this.#containers.get(status.containerID ?? '')
-      if (existing !== undefined) {
-        reports.push(existing)
-        continue
-      }
-      if (this.#options.boot !== undefined) continue
-      const init = pod.spec.containers.every(candidate => candidate.name !== name)
-      const report: ContainerReport = {
-        config: {
-          id: status.containerID ?? '',
-          pod: podIdentityOf(pod),
-          name,
-          attempt: status.restartCount,
-          init,
-          image: status.image,
-          imageId: status.imageID
-        },
-        phase: 'running',
-        startedAtMs: parseTime(running.startedAt ?? '') ?? this.#ctx.clusterMs,
-        notes: []
-      }
-      const recovered = this.#resume(report, isSidecar(container) ? undefined : exitScriptOf(pod, init))
-      this.#containers.set(report.config.id, recovered)
-      reports.push(recovered)
-    }
-    return reports
-  }
-
-  /** Returns the container as it is now. Its script may have ended it while the kubelet was down. */
-  #resume(report: ContainerReport, script: ExitScript | undefined): ContainerReport {
-    if (script === undefined) return report
-    const { exitCode } = script
-    const atMs = report.startedAtMs + script.afterMs
-    if (atMs <= this.#ctx.clusterMs) return { ...report, phase: 'exited', exit: { atMs, exitCode } }
-    this.#ctx.run(this.#runExitScript(report.config.id, { exitCode, afterMs: atMs - this.#ctx.clusterMs }))
-    return report
-  }
-
-  isOnDisk(): boolean {
+  override isOnDisk(): boolean {
     return this.#options.boot === 'restarted'
   }
 
-  orphanedContainers(): readonly ContainerReport[] {
-    return []
+  override runsOnDisk(uid: string): readonly RunOnDisk[] {
+    return this.#options.boot === 'replaced' ? [] : super.runsOnDisk(uid)
   }
 
-  sandboxes(): readonly SandboxReport[] {
-    return []
+  override removePodFiles(uid: string): void {
+    if (super.runsOnDisk(uid).length > 0) super.removePodFiles(uid)
   }
-
-  runSandbox({ pod }: SandboxConfig): Flow<Outcome<SandboxReport>> {
-    return resolvedFlow({ ok: true, value: { pod } })
-  }
-
-  stopSandbox(): Flow<Outcome<void>> {
-    return resolvedFlow({ ok: true, value: undefined })
-  }
-
-  removeSandbox(): void {}
 
   standInFor(image: string): PulledImage {
     return { ok: true, image, imageId: image, simulated: true }
@@ -156,44 +104,40 @@ export class SimulatedRuntime implements ContainerRuntime {
     return resolvedFlow({ ok: true, value: undefined })
   }
 
-  start(config: MinimalContainerConfig): Flow<Outcome<ContainerReport>> {
-    return this.startBare(config)
-  }
-
-  *startBare(config: MinimalContainerConfig, _pod?: Pod): Flow<Outcome<ContainerReport>> {
-    if (this.#options.startDelayMs > 0) yield* delay(this.#options.startDelayMs)
-    const report: ContainerReport = { config, phase: 'running', startedAtMs: this.#ctx.clusterMs, notes: [] }
-    if (config.crashCode !== undefined)
+  *startBare(config: MinimalContainerConfig, pod: Pod): Flow<Outcome<ContainerReport>> {
+    const { listenAfterMs, startDelayMs } = this.#options
+    const annotation = this.model && pod.metadata.annotations?.[listenAfterAnnotation]
+    const listensInMs = annotation === undefined ? listenAfterMs : parseDuration(annotation)
+    if (this.model !== undefined && listensInMs === undefined)
       return {
-        ok: true,
-        value: { ...report, phase: 'exited', exit: { atMs: report.startedAtMs, exitCode: config.crashCode } }
+        ok: false,
+        error: { code: 'unfit', definite: true, detail: `${listenAfterAnnotation} must be a duration, such as 30s` }
       }
-    this.#containers.set(config.id, report)
-    if (config.script !== undefined) this.#ctx.run(this.#runExitScript(config.id, config.script))
-    return { ok: true, value: report }
+    if (this.model !== undefined) yield* delay(config.attempt === 0 ? modelledStartMs.first : modelledStartMs.again)
+    if (startDelayMs > 0) yield* delay(startDelayMs)
+    const started = yield* this.start({ ...config, listensInMs })
+    if (!started.ok) return started
+    this.#track(started.value)
+    // A file for each of thousands of containers would be slow. The pod's status soon shows an ordinary first run.
+    const hasHook = containersOf(pod).some(({ name, lifecycle }) => name === config.name && lifecycle?.postStart)
+    if (hasHook || config.attempt > 0) this.recordOnDisk(config)
+    return started
   }
 
   stop(id: string, signal: SignalName | undefined): void {
-    const number = signal === undefined ? undefined : signalNumbers[signal]
-    if (number === undefined) this.#exitUnlessPaused(id, 0)
-    else this.crash(id, 128 + number)
-  }
-
-  setPaused(id: string, isPaused: boolean): Flow<Outcome<void>> {
-    const exitCode = this.#paused.get(id)
-    if (isPaused) this.#paused.set(id, exitCode)
-    else this.#paused.delete(id)
-    if (exitCode !== undefined) this.#exitUnlessPaused(id, exitCode)
-    return resolvedFlow({ ok: true, value: undefined })
+    if (signal === 'SIGKILL') return this.crash(id, killedCode)
+    if (this.model !== undefined) this.#listensAtMs.set(id, Number.POSITIVE_INFINITY)
+    this.#ctx.tell(this.#shim, 'stop', { id })
   }
 
   crash(id: string, exitCode: number): void {
-    this.#exit(id, { atMs: this.#ctx.clusterMs, exitCode })
+    if (this.model !== undefined) this.#listensAtMs.set(id, Number.POSITIVE_INFINITY)
+    this.#ctx.tell(this.#shim, 'crash', { id, exitCode })
   }
 
-  remove(id: string): void {
-    this.#containers.delete(id)
-    this.#paused.delete(id)
+  override remove(id: string): void {
+    this.#listensAtMs.delete(id)
+    super.remove(id)
   }
 
   refreshVolumes(): void {} // Simulated containers have no files.
@@ -231,30 +175,13 @@ export class SimulatedRuntime implements ContainerRuntime {
     })
   }
 
-  *#runExitScript(id: string, { afterMs, exitCode }: ExitScript): Flow<void> {
-    yield* delay(afterMs)
-    this.#exitUnlessPaused(id, exitCode)
+  #track({ config, listensAtMs }: ContainerReport): void {
+    if (listensAtMs !== undefined) this.#listensAtMs.set(config.id, listensAtMs)
   }
 
-  #exitUnlessPaused(id: string, exitCode: number): void {
-    if (this.#paused.has(id)) this.#paused.set(id, this.#paused.get(id) ?? exitCode)
-    else this.#exit(id, { atMs: this.#ctx.clusterMs, exitCode })
-  }
-
-  #exit(id: string, exit: ContainerExit): void {
-    const report = this.#containers.get(id)
-    if (report === undefined || report.phase === 'exited') return
-    const exitedReport: ContainerReport = { ...report, phase: 'exited', exit }
-    this.#containers.set(id, exitedReport)
-    this.#options.onExited(exitedReport)
+  #isListening(id: string): boolean {
+    if ((this.#listensAtMs.get(id) ?? 0) > this.#ctx.clusterMs) return false
+    this.#listensAtMs.delete(id)
+    return true
   }
 }
-
-const podIdentityOf = (pod: Pod): ContainerReport['config']['pod'] => ({
-  namespace: pod.metadata.namespace ?? '',
-  name: pod.metadata.name ?? '',
-  uid: pod.metadata.uid ?? '',
-  node: pod.spec.nodeName ?? '',
-  ip: pod.status?.podIP ?? '',
-  hostname: pod.spec.hostname ?? pod.metadata.name ?? ''
-})

@@ -1,7 +1,7 @@
 // One run of a stand-in container. It manages the image's program, the log, the listening ports and the exit.
 //
-// The container outlives its kubelet. After it exits, it keeps its log until it is removed. `containerExited` is sent
-// once, and nothing is written to the log afterwards.
+// The container outlives its kubelet and its runtime. After it exits, it keeps its log until it is removed. `exited` is
+// sent once, and nothing is written to the log afterwards.
 
 import { cryptoPort } from '../../io/crypto/index.js'
 import { type GrpcCall, grpcCodes, grpcPort } from '../../io/grpc/index.js'
@@ -47,20 +47,14 @@ import { HostProgram, type PreparedProgram } from './host-program.js'
 import { ContainerPorts } from './listening-ports.js'
 import { awaitMock, idleImage } from './mocks.js'
 import { ContainerClient } from './network-client.js'
-import {
-  type ContainerEvents,
-  type ContainerProtocol,
-  type ContainersProtocol,
-  signalNumbers,
-  signalOf
-} from './protocol.js'
+import { type ContainerEvents, type ContainerProtocol, type ShimProtocol, signalNumbers, signalOf } from './protocol.js'
 import { ContainerPrograms } from './running-program-tracker.js'
 import { ContainerShell, mainRunId } from './shell.js'
 
 export interface ContainerArgs {
   readonly config: ContainerConfig
   readonly modules: readonly ModuleImage[]
-  readonly containers: Ref<ContainersProtocol>
+  readonly shim: Ref<ShimProtocol>
   readonly kubelet: Ref<ContainerEvents>
   readonly hasOwnThread?: boolean
   /** Set if the image is a program that runs on the host. */
@@ -393,9 +387,7 @@ export class StandInContainer {
     for (const id of this.shell.runIds) ctx.tell(ctx.port(shellPort), 'signal', { id, signal: 'SIGKILL' })
     this.setPaused(false)
     this.#pumpLogReaders()
-    const { report } = this
-    ctx.tell(this.args.containers, 'exited', report)
-    ctx.tell(this.args.kubelet, 'containerExited', report)
+    ctx.tell(this.args.shim, 'exited', this.report)
     this.#notifyStarted()
   }
 }

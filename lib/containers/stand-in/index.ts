@@ -4,11 +4,10 @@ export { attachToLog } from './attach-to-log-output.js'
 export { type ContainerArgs, StandInContainer } from './container.js'
 export { StandInContainers, type StandInContainersOptions } from './machine-containers.js'
 export { MachineVolumes } from './machine-volumes.js'
-export {
-  type ContainerProtocol,
-  type ContainersProtocol,
-  containersThread,
-  type ProcessSignal
+export type {
+  ContainerProtocol,
+  ProcessSignal,
+  ShimProtocol
 } from './protocol.js'
 export { mainRunId } from './shell.js'
 export { StandInRuntime } from './stand-in-runtime.js'

@@ -18,7 +18,7 @@ import {
   reject
 } from '../../runtime/actor/index.js'
 import type { ModuleImage } from '../images/index.js'
-import { reportedConfig } from '../runtime/index.js'
+import { reportedConfig, runtimeAddress } from '../runtime/index.js'
 import { shellPort } from '../shell/index.js'
 import type { ContainerArgs } from './container.js'
 import { prepareHostProgram } from './host-program-setup.js'
@@ -28,17 +28,15 @@ import { ModuleThreads, needsOwnThread, pauseTimeoutMs } from './pause-threads-r
 import {
   type ContainerEvents,
   type ContainerProtocol,
-  type ContainersProtocol,
   containerAddress,
-  type ProcessSignal
+  type ProcessSignal,
+  type ShimProtocol
 } from './protocol.js'
 import { type VisibleProcess, visibleProcessesOf } from './visible-processes.js'
 
 export interface StandInContainersOptions {
   /** The images that the user has added. They can change while the cluster runs. */
   readonly modules?: readonly ModuleImage[]
-  /** The actor that is notified when a container exits. Defaults to `<machine>/kubelet`. */
-  readonly kubelet?: string
 }
 
 type SpawnContainer = (address: string, args: ContainerArgs, options: { readonly thread: string } | undefined) => void
@@ -47,7 +45,7 @@ const startTimeoutMs = 25_000
 const containersMax = 2_000
 
 export class StandInContainers {
-  readonly #ctx: Context<ContainersProtocol>
+  readonly #ctx: Context<ShimProtocol>
   readonly #machine: string
   readonly #volumes: MachineVolumes
   readonly #threads: ModuleThreads
@@ -59,7 +57,7 @@ export class StandInContainers {
   #options: StandInContainersOptions
 
   constructor(
-    ctx: Context<ContainersProtocol>,
+    ctx: Context<ShimProtocol>,
     options: StandInContainersOptions,
     volumes: MachineVolumes,
     spawn: SpawnContainer
@@ -165,31 +163,32 @@ export class StandInContainers {
 
   handleExit(report: ContainerReport): void {
     const address = this.#addressOf(report.config.id)
-    if (this.#reportsByAddress.has(address)) this.#reportsByAddress.set(address, report)
     this.#threads.resume(address)
+    if (!this.#reportsByAddress.has(address)) return
+    this.#reportsByAddress.set(address, report)
+    this.#ctx.tell(runtimeAddress(this.#machine), 'containerExited', report)
   }
 
   handleActorDeath(address: string, reason: string): void {
     this.#threads.delete(address)
     const report = this.#reportsByAddress.get(address)
     if (this.#stopping.delete(address) || report === undefined || report.phase === 'exited') return
-    // The container's actor or thread crashed, so the container cannot report its own exit to the kubelet.
+    // The container's actor or thread crashed, so the container cannot report its own exit.
     const exit = {
       atMs: this.#ctx.clusterMs,
       exitCode: 137,
       reason: reason === 'memory' ? 'OOMKilled' : 'Error',
       message: reason
     }
-    const exited: ContainerReport = { ...report, phase: 'exited', exit }
-    this.#reportsByAddress.set(address, exited)
-    this.#ctx.tell(this.#kubelet, 'containerExited', exited)
+    this.handleExit({ ...report, phase: 'exited', exit })
   }
 
   /** Prepares a container's volumes. Returns the arguments for its actor, or an error message if it cannot start. */
   *#prepare(config: ContainerConfig): Flow<ContainerArgs | string> {
     const modules = this.#options.modules ?? []
     const hasOwnThread = config.role !== 'idle' && needsOwnThread(config.image, modules)
-    const args = { config, modules, containers: this.#ctx.self, kubelet: this.#kubelet, hasOwnThread }
+    const kubelet = `${this.#machine}/kubelet` as Ref<ContainerEvents>
+    const args = { config, modules, shim: this.#ctx.self, kubelet, hasOwnThread }
     this.#volumes.track(config)
     if (config.role === 'idle') return args
     if (hasOwnThread) yield* this.#volumes.createOnDisk(config)
@@ -209,9 +208,5 @@ export class StandInContainers {
 
   #addressOf(id: string): Ref<ContainerProtocol> {
     return containerAddress(this.#machine, id)
-  }
-
-  get #kubelet(): Ref<ContainerEvents> {
-    return (this.#options.kubelet ?? `${this.#machine}/kubelet`) as Ref<ContainerEvents>
   }
 }

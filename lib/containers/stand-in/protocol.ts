@@ -1,7 +1,6 @@
-// The messages and addresses of the `containers` and `container` actors.
+// The messages and addresses of the `shim` and `container` actors.
 
 import type { ContainerReport, ProcessVisibility, SignalName, VolumeFiles } from '../../kubernetes/kubelet/index.js'
-import type { Ref } from '../../runtime/actor/index.js'
 import {
   containerAddress as addressOf,
   type ContainerService,
@@ -27,8 +26,8 @@ export interface ProcessSignal {
   readonly signal: SignalName
 }
 
-/** The messages that a machine's stand-in runtime accepts, at an address such as `worker-1/containers`. */
-export interface ContainersProtocol extends ContainerService, VolumeService {
+/** The messages that the shim of a machine's stand-ins accepts, at an address such as `worker-1/shim`. */
+export interface ShimProtocol extends ContainerService, VolumeService {
   /**
    * Lists the processes of other containers that a container can see. With `told`, it signals one of them and returns
    * only that process.
@@ -60,6 +59,3 @@ export const signalOf = (name: string): SignalName =>
   Object.hasOwn(signalNumbers, name) ? (name as SignalName) : 'SIGTERM'
 
 export const containerAddress = addressOf<ContainerProtocol>
-
-export const containersThread = (machine: string): Ref<ContainersProtocol> =>
-  `${machine}/containers` as Ref<ContainersProtocol>

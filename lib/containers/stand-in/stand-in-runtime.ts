@@ -1,4 +1,4 @@
-// The kubelet's `ContainerRuntime` for stand-ins, which are actors on a thread such as `worker-1/containers`.
+// The kubelet's `ContainerRuntime` for stand-ins, which are actors on a thread such as `worker-1/shim`.
 //
 // Its images are built in, so a pull never waits. A pod needs no sandbox, because each container binds the pod's
 // address itself.
@@ -11,21 +11,17 @@ import {
   type PulledImage,
   type PullResult,
   type RuntimeCapabilities,
-  resolvedFlow,
-  type SandboxConfig,
-  type SandboxReport
+  resolvedFlow
 } from '../../kubernetes/kubelet/index.js'
 import type { Flow, Outcome } from '../../runtime/actor/index.js'
-import { ActorRuntime, type ActorRuntimeContext, type ActorRuntimeOptions } from '../runtime/index.js'
+import { type ActorRuntimeContext, type ActorRuntimeOptions, ProgramRuntime, shimAddress } from '../runtime/index.js'
 import { cgroupVolume, withCgroup } from './cgroup.js'
-import { containersThread } from './protocol.js'
+import type { ShimProtocol } from './protocol.js'
 
 export interface StandInRuntimeOptions extends ActorRuntimeOptions {
   readonly pull: (image: string) => PullResult
   readonly runsMocks?: boolean
 }
-
-const startTimeoutMs = 120_000 // The default of upstream's --runtime-request-timeout.
 
 export const standInCapabilities: RuntimeCapabilities = {
   programs: true,
@@ -34,7 +30,7 @@ export const standInCapabilities: RuntimeCapabilities = {
   namespaces: false
 }
 
-export class StandInRuntime extends ActorRuntime implements ContainerRuntime {
+export class StandInRuntime extends ProgramRuntime implements ContainerRuntime {
   readonly name = 'stand-in'
   readonly capabilities = standInCapabilities
   readonly runsMocks: boolean
@@ -42,29 +38,15 @@ export class StandInRuntime extends ActorRuntime implements ContainerRuntime {
   readonly #pull: (image: string) => PullResult
 
   constructor(ctx: ActorRuntimeContext, options: StandInRuntimeOptions) {
-    super(ctx, options, startTimeoutMs)
+    super(ctx, options)
     this.runsMocks = options.runsMocks === true
     this.#pull = options.pull
-    this.#thaw = id => ctx.tell(containersThread(options.machine), 'resumeThread', { id })
+    this.#thaw = id => ctx.tell(shimAddress<ShimProtocol>(options.machine), 'resumeThread', { id })
   }
 
   protected override onKilledWhilePaused(id: string): void {
     this.#thaw(id)
   }
-
-  sandboxes(): readonly SandboxReport[] {
-    return []
-  }
-
-  runSandbox({ pod }: SandboxConfig): Flow<Outcome<SandboxReport>> {
-    return resolvedFlow({ ok: true, value: { pod } })
-  }
-
-  stopSandbox(): Flow<Outcome<void>> {
-    return resolvedFlow({ ok: true, value: undefined })
-  }
-
-  removeSandbox(): void {} // A pod's volumes are removed with its last container.
 
   standInFor(image: string): PulledImage | undefined {
     const pulled = this.#pull(image)

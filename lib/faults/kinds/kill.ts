@@ -108,7 +108,7 @@ export function downtimeMsOf({
 
 function volumeWarnings({ hit }: ResolvedFault, topology: FaultTopology): string[] {
   const names = hit.parts.map(({ name }) => name)
-  const runtimes = actorsIn(names, topology.parts).filter(({ address }) => /\/(containers|runc)$/.test(address))
+  const runtimes = actorsIn(names, topology.parts).filter(({ address }) => /\/(shim|runc)$/.test(address))
   const machines = [...names, ...runtimes.map(({ address }) => machineOf(address))]
   const faulty = (topology.faultyVolumes ?? []).filter(({ machine }) => machines.includes(machine))
   const syncWarnings = faulty.every(({ detectsSync }) => detectsSync)

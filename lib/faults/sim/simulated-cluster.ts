@@ -3,6 +3,7 @@
 // The same actors, seed and timed calls always produce the same run. A fault that is rejected immediately does not
 // change the run.
 
+import { simulatedPodDisks } from '../../containers/runtime/index.js'
 import { clusterPorts } from '../../io/simulated/index.js'
 import { type SimulatedNetwork, SimulatedSockets } from '../../io/sockets/index.js'
 import { ApiClient, type ApiRef } from '../../kubernetes/client/index.js'
@@ -83,6 +84,7 @@ export class SimulatedCluster {
       seed,
       ports: {
         ...clusterPorts(resources, sockets),
+        'pod-disk': simulatedPodDisks(),
         router: (_owner, _post, { isAlive }) => createSimulatedRouterPort(sockets.network, isAlive)
       },
       messagePassing,

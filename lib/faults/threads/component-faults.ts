@@ -198,7 +198,7 @@ export class ComponentFaults {
       )
     if (staysDown && kept.length === 0)
       throw new Error(
-        `the container ${name} cannot be kept down, because its kubelet starts another: name ${parts[0]?.parent ?? `${machineOf(name)}/containers`} instead`
+        `the container ${name} cannot be kept down, because its kubelet starts another: name ${parts[0]?.parent ?? `${machineOf(name)}/shim`} instead`
       )
   }
 
@@ -292,7 +292,7 @@ export class ComponentFaults {
     if (parts.some(({ address }) => this.isHeld(address)))
       throw new Error(`${name} is already down: \`kabuki chaos resume ${name}\` starts it`)
     const runc = `${machineOf(name)}/runc`
-    if (name.endsWith('/containers') && this.stateOf(runc) === 'running')
+    if (/\/(containers|shim)$/.test(name) && this.stateOf(runc) === 'running')
       throw new Error(`${name} is not running: to hit real containers, name ${runc}`)
     throw new Error(`${name} is not running: \`kabuki status --all\` lists the running actors`)
   }

@@ -23,20 +23,22 @@ export const monitoredCatalogUrl = new URL(`${bundle}monitored-catalog.js`, impo
  */
 export const sharedBundles = {
   'controller-manager': ['controller-manager', 'controller'],
-  containers: ['containers', 'container'],
+  shim: ['shim', 'containers', 'container'],
+  'simulated-shim': ['simulated-shim', 'containers'],
   // They start on demand, and one bundle keeps the package smaller.
   dashboard: ['dashboard', 'prober', 'workload-clients'],
   kubelet: ['kubelet', 'kube-proxy'],
   'control-plane': ['store', 'apiserver', 'controller-manager', 'controller']
 } as const
 
-type Layout = Partial<Pick<ClusterConfig, 'threads' | 'nodeThreads' | 'metricsPort'>>
+type Layout = Partial<Pick<ClusterConfig, 'threads' | 'nodeThreads' | 'runtime' | 'metricsPort'>>
 
 /** Returns the bundle of a thread that starts for this actor. It also holds the actors that will share the thread. */
-export function bundleOf(actor: string, { threads, nodeThreads }: Layout): string {
+export function bundleOf(actor: string, { threads, nodeThreads, runtime }: Layout): string {
   if (threads === 'one' && actor === 'store') return 'control-plane' // The store starts first.
   // The kubelet and kube-proxy share a thread, and either may start first.
   if (nodeThreads === 'one' && actor === 'kube-proxy') return 'kubelet'
+  if (actor === 'containers') return runtime === 'simulated' ? 'simulated-shim' : 'shim'
   if (actor === 'prober' || actor === 'workload-clients') return 'dashboard'
   return actor === 'controller' ? 'controller-manager' : actor
 }

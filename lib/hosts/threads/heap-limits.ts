@@ -15,6 +15,7 @@ const objectHolders = [
   'controller',
   'scheduler',
   'kubelet',
+  'simulated-shim',
   'kube-proxy',
   'fabric',
   'dns',

@@ -22,7 +22,7 @@ export interface ComponentState {
  */
 const parentsByActor: Readonly<Record<string, readonly string[]>> = {
   controller: ['controller-manager'],
-  container: ['containers', 'runc']
+  container: ['shim', 'runc']
 }
 const isUp = ({ state }: ComponentState): boolean => state === 'running' || state === 'paused'
 

@@ -12,7 +12,6 @@ import type { Context, Flow } from '../../runtime/actor/index.js'
 import { ApiClient, EventRecorder, Holds, Informer, type NodeUsage, noRateLimit, resources } from '../client/index.js'
 import { gatesOf, versionOf } from '../feature-gates/index.js'
 import type { Pod } from '../kinds/index.js'
-import type { ContainerReport, ContainerRuntime } from './container-runtime-interface.js'
 import { PullQueue } from './containers/pull-queue.js'
 import { defaultBackOff, reducedBackOff } from './crash-back-off.js'
 import { Evictor } from './eviction/evictor.js'
@@ -22,7 +21,7 @@ import { PodObjectCache } from './inputs/pod-object-cache.js'
 import { ServiceCache } from './inputs/service-cache.js'
 import { resolveNodeConfig } from './node/node-config.js'
 import { NodeAgent, resolveNodeIntervals } from './node/registration-and-heartbeat.js'
-import { RuntimeHealth } from './node/runtime-health.js'
+import { type RuntimeActors, RuntimeHealth } from './node/runtime-health.js'
 import type { NodeRuntimes } from './node/runtime-selection.js'
 import { NodeShutdown } from './node/shutdown.js'
 import { UsageCollector } from './node/usage-collector.js'
@@ -76,12 +75,10 @@ export interface KubeletComponents {
 
 /** The callbacks through which container runtimes notify the kubelet. */
 export interface RuntimeListener {
-  /** Only the simulated runtime calls this. The actors of the other runtimes send a message instead. */
-  readonly containerExited: (report: ContainerReport) => void
   /** Reports that a runtime's actor is running, so that the kubelet can monitor it. */
-  readonly actorResponded: (address: string, runtime: ContainerRuntime) => void
+  readonly actorResponded: (actors: RuntimeActors) => void
   /** Reports that a runtime's actor was needed and did not reply. */
-  readonly actorFailed: (address: string, runtime: ContainerRuntime) => void
+  readonly actorFailed: (actors: RuntimeActors) => void
   /** Reports a change that belongs in the Node's status. */
   readonly statusChanged: () => void
 }
@@ -113,9 +110,8 @@ export function assembleKubelet(
   const measureUsage = (): Flow<NodeUsage> => usageCollector.collect()
 
   const runtimes = createRuntimes({
-    containerExited: report => runtimeMonitor.handleExit(report),
-    actorResponded: (address, runtime) => runtimeMonitor.handleResponse(address, runtime),
-    actorFailed: (address, runtime) => runtimeHealth.recordFailure(address, runtime),
+    actorResponded: actors => runtimeMonitor.handleResponse(actors),
+    actorFailed: actors => runtimeHealth.check(actors),
     statusChanged
   })
   const plugins = createPlugins(ctx, client, options, {
@@ -123,8 +119,11 @@ export function assembleKubelet(
     onHealthChange: () => workers.deviceHealthChanged(),
     pods: listPods
   })
-  const runtimeHealth = new RuntimeHealth(ctx, () => workers.syncAll())
-  const podHost = { ...createPodDependencies(ctx, client, options), ...plugins, runtimes, runtimeHealth, facts }
+  const runtimeHealth: RuntimeHealth = new RuntimeHealth(ctx, {
+    onRelisted: (actors, askedAtMs) => runtimeMonitor.handleRelist(actors, askedAtMs),
+    onRecovered: () => workers.syncAll()
+  })
+  const podHost = { ...createPodDependencies(ctx, client, options, runtimeHealth), ...plugins, runtimes, facts }
   const { recorder, nodeCache } = podHost
   const pressure = new NodePressure()
   const workers: PodWorkers = new PodWorkers(ctx, podHost, pressure, delayMs => ctx.timer('pods', 'cluster', delayMs))
@@ -145,6 +144,7 @@ export function assembleKubelet(
     { ctx, http: ctx.port(httpPort), workers, runtimes, facts, usage: measureUsage, csiDrivers: plugins?.csiDrivers },
     new KubeletAuth(ctx, client, node)
   )
+  const relistsWhenIdle = runtimes.defaultRuntime.capabilities.programs || options.togetherAtMs === undefined
   const syncLoop = new SyncLoop({
     ctx,
     client,
@@ -154,6 +154,8 @@ export function assembleKubelet(
     workers,
     runtimes,
     runtimeMonitor,
+    runtimeHealth,
+    relistsWhenIdle,
     evictor,
     plugins
   })
@@ -197,13 +199,19 @@ export function assembleKubelet(
 }
 
 /** Creates the clients, caches and settings that all pod workers of the node share. */
-function createPodDependencies(ctx: Context<unknown>, client: ApiClient, options: KubeletOptions) {
+function createPodDependencies(
+  ctx: Context<unknown>,
+  client: ApiClient,
+  options: KubeletOptions,
+  runtimeHealth: RuntimeHealth
+) {
   const gates = gatesOf(options.gates)
   const objects = new ObjectWatches(ctx, client)
   const timing = { ...defaultKubeletTiming, ...options.timing }
   return {
     timing,
-    relist: new Relist(ctx, timing.relistPeriodMs),
+    runtimeHealth,
+    relist: new Relist(ctx, timing.relistPeriodMs, runtimeHealth),
     pulls: new PullQueue(ctx, timing),
     ctx,
     client,

@@ -115,6 +115,8 @@ export interface ContainerReport {
   }
   readonly startedAtMs: number
   readonly isPaused?: boolean
+  /** When a simulated container that models a server begins to listen. */
+  readonly listensAtMs?: number
   readonly exit?: ContainerExit
   /** Notices for the user, such as a port that was remapped or an image that is only simulated. */
   readonly notes: readonly string[]
@@ -122,6 +124,8 @@ export interface ContainerReport {
   /** The ports that programs on the host must reach at a different address. */
   readonly moved?: readonly MovedPort[]
 }
+
+export type RunOnDisk = Pick<ContainerConfig, 'id' | 'name' | 'attempt'>
 
 export interface MovedPort {
   readonly transport: Transport
@@ -289,8 +293,8 @@ export interface ContainerRuntime {
    * caller must retry.
    */
   recover(): Flow<boolean>
-  /** Asks whether the runtime responds. This is absent if the runtime is a part of the kubelet. */
-  checkHealth?(): Flow<'up' | 'dead' | 'hung'>
+  /** Lists the sandboxes and containers again, and returns whether the runtime has responded. */
+  relist(): Flow<'up' | 'dead' | 'hung'>
 
   // Sandboxes.
   /** Returns the sandboxes that `recover` found. */
@@ -304,13 +308,12 @@ export interface ContainerRuntime {
   // The node's disk.
   /** Whether the disk had a record of that container when the kubelet started. */
   isOnDisk(id: string): boolean
-  /**
-   * Returns the UIDs of the pods that had files on disk when the kubelet started. This is absent without the capability
-   * `programs`.
-   */
-  podsOnDisk?(): readonly string[]
+  /** Returns the pod's containers of which the disk has a record. */
+  runsOnDisk(uid: string): readonly RunOnDisk[]
+  /** Returns the UIDs of the pods that had files on disk when the kubelet started. */
+  podsOnDisk(): readonly string[]
   /** Removes a pod's logs and emptyDirs. */
-  removePodFiles?(uid: string): void
+  removePodFiles(uid: string): void
 
   // Images.
   /** Returns undefined if the image is not present on the node. */
@@ -331,7 +334,7 @@ export interface ContainerRuntime {
   standInFor(image: string): PulledImage | undefined
 
   // Containers.
-  /** Returns the pod's containers that `recover` found. */
+  /** Returns the pod's containers that `recover` or the last relist found. */
   recoveredContainers(pod: Pod): readonly ContainerReport[]
   /** Returns the containers whose pod UID is not in the given set. */
   orphanedContainers(podUids: ReadonlySet<string>): readonly ContainerReport[]

@@ -152,7 +152,7 @@ export class PodHistory {
   /** Records that a container has disappeared together with its runtime or its machine. */
   lost(name: string, startedAtMs: number, otherCauses: readonly Cause[] = []): void {
     const { ctx, runtime } = this.#host
-    const address = `${machineOf(ctx.self)}/${runtime.capabilities.namespaces ? 'runc' : 'containers'}`
+    const address = `${machineOf(ctx.self)}/${runtime.capabilities.namespaces ? 'runc' : 'shim'}`
     const withinMs = ctx.clusterMs - startedAtMs + startTimeErrorMs
     const reason = 'the container runtime or the machine had stopped'
     this.decide(`found the container ${name} of {} gone`, {

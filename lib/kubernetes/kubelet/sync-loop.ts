@@ -4,8 +4,9 @@
 import { type Context, type Flow, type FlowHandle, sleep } from '../../runtime/actor/index.js'
 import { type ApiClient, type EventRecorder, Informer, resources } from '../client/index.js'
 import type { Node, Pod } from '../kinds/index.js'
-import type { ContainerReport } from './container-runtime-interface.js'
+import type { ContainerReport, ContainerRuntime } from './container-runtime-interface.js'
 import type { Evictor } from './eviction/evictor.js'
+import { type RuntimeHealth, relistIntervalMs } from './node/runtime-health.js'
 import type { NodeRuntimes } from './node/runtime-selection.js'
 import type { KubeletPlugins } from './plugins/kubelet-plugins.js'
 import type { RuntimeMonitor } from './pods/runtime-monitor.js'
@@ -20,13 +21,14 @@ interface SyncLoopDependencies {
   readonly workers: PodWorkers
   readonly runtimes: NodeRuntimes
   readonly runtimeMonitor: RuntimeMonitor
+  readonly runtimeHealth: RuntimeHealth
+  /** Thousands of simulated nodes do not relist periodically. Their runtime cannot hang by itself. */
+  readonly relistsWhenIdle: boolean
   readonly evictor: Evictor
   readonly plugins: KubeletPlugins | undefined
 }
 
-/** Runtimes report each container exit in a message, so the relist only has to catch lost messages. */
-const relistIntervalMs = 30_000
-const recoverRetryMs = 100
+const recoverRetryMs = { min: 20, max: 1_000 }
 /** Upstream's kubelet begins to watch its pods about a second after its start, when its Node is usually Ready again. */
 const registrationWaitMsMax = 1_000
 
@@ -55,8 +57,8 @@ export class SyncLoop {
   }
 
   *run(): Flow<void> {
-    const { ctx, workers, runtimes, runtimeMonitor, evictor, plugins } = this.#dependencies
-    for (const runtime of runtimes.all) while (!(yield* runtime.recover())) yield* sleep('monotonic', recoverRetryMs)
+    const { ctx, workers, runtimes, runtimeMonitor, relistsWhenIdle, evictor, plugins } = this.#dependencies
+    for (const runtime of runtimes.all) yield* this.#recover(runtime)
     if (plugins !== undefined) yield* plugins.start()
     if (this.#isNodeRegistered) this.#watchPods()
     else this.#registrationWait = ctx.run(this.#watchPodsLater())
@@ -64,7 +66,14 @@ export class SyncLoop {
     for (;;) {
       yield* sleep('monotonic', relistIntervalMs)
       if (workers.size !== this.#publishedPodCount) this.#publishFacts()
-      yield* runtimeMonitor.relist()
+      if (relistsWhenIdle) runtimeMonitor.checkAll()
+    }
+  }
+
+  *#recover(runtime: ContainerRuntime): Flow<void> {
+    for (let retryMs = recoverRetryMs.min; ; retryMs = Math.min(2 * retryMs, recoverRetryMs.max)) {
+      if ((yield* runtime.recover()) && !this.#dependencies.runtimeHealth.hasOutage) return
+      yield* sleep('monotonic', retryMs)
     }
   }
 

@@ -2,7 +2,7 @@
 //
 // By default each kubelet and kube-proxy has its own thread on the first eight nodes, so a fault or a hang of one does
 // not affect another. Further nodes share threads, because each thread takes about 13 MB and 60 ms to start. The actors
-// that run containers never share a thread: a paused machine must stop its containers' programs, which are not actors.
+// that run programs never share a thread: a paused machine must stop its containers' programs, which are not actors.
 
 import type { ClusterConfig } from './cluster-config.js'
 
@@ -47,6 +47,16 @@ export function withSharedThread<Child extends { readonly actor: string }>(
 }
 
 export const mainThread = 'root/main'
+
+/** One thread holds the simulated containers of all nodes, so that they outlive a thread of kubelets. */
+export function simulatedShimThread(
+  { hasThreads, usesMainThread }: { readonly hasThreads?: boolean; readonly usesMainThread?: boolean },
+  address: string
+): string {
+  if (usesMainThread === true) return mainThread
+  return hasThreads === true ? 'root/shims' : address
+}
+
 const mainThreadActors = ['store', 'apiserver', 'controller-manager', 'scheduler', 'kubelet']
 
 /**

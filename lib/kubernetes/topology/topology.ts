@@ -43,7 +43,7 @@ import {
 } from './nodes.js'
 import { restartTimesOf, restartTimingOf } from './restart-timing.js'
 import type { ClusterEnvironment } from './settings-provided-by-host.js'
-import { inMainThread, mainThread, threadGroupOf, withSharedThread } from './shared-threads.js'
+import { inMainThread, mainThread, simulatedShimThread, threadGroupOf, withSharedThread } from './shared-threads.js'
 import { storeTimingOf } from './store-timing.js'
 import { timingOf } from './timing.js'
 import { type AddedController, controllerMachine } from './user-controllers.js'
@@ -66,7 +66,6 @@ export interface ClusterTopology {
 /** The type of each actor's start arguments, by its name in the actor catalog. */
 export interface ActorArgsByName {
   apiserver: ReturnType<typeof apiserverArgs>
-  containers: ReturnType<typeof containersArgs>
   'controller-manager': ReturnType<typeof controllerManagerArgs>
   dashboard: ReturnType<typeof dashboardArgs>
   dns: ReturnType<typeof dnsArgs>
@@ -75,6 +74,7 @@ export interface ActorArgsByName {
   'kube-proxy': ReturnType<typeof kubeProxyArgs>
   kubelet: ReturnType<typeof kubeletArgs>
   scheduler: ReturnType<typeof schedulerArgs>
+  shim: ReturnType<typeof shimArgs>
   store: ReturnType<typeof storeArgs>
 }
 
@@ -376,21 +376,27 @@ function workerActors(config: ClusterConfig, environment: ClusterEnvironment, in
     inOwnThread(`${machine}/kubelet`, 'kubelet', kubeletArgs(config, environment, index)),
     threadGroup
   )
-  if (!hasPodNetwork(config, environment)) return [kubelet]
+  const runtimes = runtimeActors(config, environment, machine)
+  if (!hasPodNetwork(config, environment)) return [kubelet, ...runtimes]
   const kubeProxy = withSharedThread(
     inOwnThread(`${machine}/kube-proxy`, 'kube-proxy', kubeProxyArgs(config, environment, index)),
     threadGroup
   )
-  if (config.runtime === 'simulated') return [kubelet, kubeProxy]
-  return [
-    kubelet,
-    { ...inOwnThread(`${machine}/containers`, 'containers', containersArgs(config)), onDemand: true },
-    ...(config.runtime === 'runc' ? [{ ...inOwnThread(`${machine}/runc`, 'runc', {}), onDemand: true as const }] : []),
-    kubeProxy
-  ]
+  return [kubelet, ...runtimes, kubeProxy]
 }
 
-const containersArgs = ({ images }: ClusterConfig) => ({ modules: images, dns: dnsStart })
+/** A runtime only relays messages, so it shares the thread of its shim. A fault can still hit it alone. */
+function runtimeActors(config: ClusterConfig, environment: ClusterEnvironment, machine: string): ChildSpec[] {
+  const isSimulated = config.runtime === 'simulated'
+  const address = `${machine}/shim`
+  const thread = isSimulated ? simulatedShimThread(environment, address) : address
+  const runtime = { address: `${machine}/containers`, actor: 'containers', args: {}, thread }
+  if (isSimulated) return [{ address, actor: 'simulated-shim', args: {}, thread }, runtime]
+  const runc = config.runtime === 'runc' ? [inOwnThread(`${machine}/runc`, 'runc', {})] : []
+  return [inOwnThread(address, 'shim', shimArgs(config)), runtime, ...runc].map(child => ({ ...child, onDemand: true }))
+}
+
+const shimArgs = ({ images }: ClusterConfig) => ({ modules: images, dns: dnsStart })
 
 function kubeletArgs(config: ClusterConfig, environment: ClusterEnvironment, index: number) {
   const machine = workerMachineName(index, environment.member)

@@ -85,6 +85,11 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
     return [...this.waits.delays(), ...(this.actor.delays?.(this.#ctx, this.#state) ?? [])]
   }
 
+  /** Only the simulator's network reads this, between turns, as a kernel knows the sockets of a process. */
+  get state(): unknown {
+    return this.#state
+  }
+
   get details(): ActorDetails | undefined {
     return this.actor.details?.(this.#state)
   }
@@ -157,6 +162,10 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
   /** Runs `body` as a turn of this actor, on behalf of the host. */
   runHostTurn(body: () => void): void {
     this.#runTurn(undefined, body)
+  }
+
+  announcePause(): void {
+    this.#runTurn(undefined, () => this.actor.pausing?.(this.#ctx, this.#state))
   }
 
   stop(reason: string): void {

@@ -282,6 +282,8 @@ export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
    * Returns the meter that the host tells of this incarnation's messages and saves. It is called once, after `init`.
    */
   readonly meter?: (state: S) => ActorMeter
+  /** Called just before the actor is paused, unless its whole thread is. */
+  readonly pausing?: (ctx: Context<P, T>, state: S) => void
   /** Called when the actor is asked to stop. It can still send messages and save. */
   readonly stopping?: (ctx: Context<P, T>, state: S, reason: string) => void
   /**

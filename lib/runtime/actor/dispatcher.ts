@@ -228,10 +228,16 @@ export class Dispatcher implements RouterOwner {
   setPaused(address: string, isPaused: boolean): boolean {
     const entry = this.#actors.get(address)
     if (entry === undefined) return false
+    if (isPaused && !entry.paused && entry.cell.actor.pausing !== undefined)
+      this.#runTurn(entry, cell => cell.announcePause(), 'timer')
     entry.paused = isPaused
     if (!isPaused) this.#resume(entry)
     for (const child of entry.children) if (isPort(child)) this.setPaused(child, isPaused)
     return true
+  }
+
+  stateOf(address: string): unknown {
+    return this.#actors.get(address)?.cell.state
   }
 
   metrics(): ActorMetrics[] {

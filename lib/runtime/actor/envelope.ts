@@ -97,6 +97,7 @@ export interface AnyActor {
   readonly delays?: (ctx: any, state: any) => readonly Delay[]
   readonly details?: (state: any) => ActorDetails
   readonly meter?: (state: any) => ActorMeter
+  readonly pausing?: (ctx: any, state: any) => void
   readonly stopping?: (ctx: any, state: any, reason: string) => void
   readonly guarded?: true
   readonly mailboxMax?: number

@@ -347,7 +347,7 @@ export class World {
   setActorPaused(address: string, isPaused: boolean): void {
     const thread = this.threadOf(address)
     const hasChanged = thread?.dispatcher?.setPaused(address, isPaused) === true
-    if (hasChanged && !isPaused) thread?.enqueueJob(() => {})
+    if (hasChanged) thread?.enqueueJob(() => {})
     this.observerFeed?.reportFaultState()
   }
 

@@ -290,7 +290,9 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
   }
 
   async pause(address: string): Promise<boolean> {
-    return this.dispatcher.setPaused(address, true)
+    const paused = this.dispatcher.setPaused(address, true)
+    this.#schedule()
+    return paused
   }
 
   async resume(address: string): Promise<boolean> {

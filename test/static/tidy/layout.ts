@@ -349,7 +349,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     ]
   },
   'lib/containers/simulated': {
-    imports: ['lib/kubernetes/container-environment', ...component, 'lib/kubernetes/kubelet']
+    imports: ['lib/kubernetes/container-environment', ...component, 'lib/kubernetes/kubelet', 'lib/containers/runtime']
   },
   'lib/containers/node-runtimes': {
     imports: [...base, 'lib/kubernetes/kubelet', ...of('containers', 'images runtime stand-in simulated')]
@@ -408,6 +408,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/runtime/sim',
       ...of('io', 'sockets simulated'),
       ...of('kubernetes', 'client health network'),
+      'lib/containers/runtime',
       'lib/faults'
     ],
     types: ['lib/runtime/trace', ...of('kubernetes', 'apiserver kubelet')]
@@ -684,7 +685,8 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('runtime', 'supervisor protobuf'),
       ...of('store', 'storage raft member etcd etcd-storage'),
       ...of('kubernetes', 'apiserver controllers scheduler kubelet proxy fabric'),
-      ...of('containers', 'runtime pod-network runc shell host-program js-module images stand-in node-runtimes'),
+      ...of('containers', 'runtime pod-network runc shell host-program js-module images'),
+      ...of('containers', 'stand-in simulated node-runtimes'),
       ...of('tools/chaos', 'probe clients'),
       'lib/tools/user-actors/controller',
       'lib/tools/dashboard/live',
@@ -698,7 +700,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/kubernetes/container-environment',
       'lib/kubernetes/volumes',
       'lib/kubernetes/network',
-      'lib/containers/simulated',
+      ...of('containers', 'runtime simulated'),
       ...base,
       ...of('kubernetes', 'feature-gates health client kubelet'),
       'lib/faults',
@@ -1016,7 +1018,7 @@ export const bannedExceptions: readonly Exception[] = [
  */
 export const spawned: Readonly<Record<string, readonly string[]>> = {
   'actors/controller-manager.ts': ['controller'],
-  'actors/containers.ts': ['container'],
+  'actors/shim.ts': ['container'],
   'actors/runc.ts': ['runc-container']
 }
 

@@ -42,7 +42,7 @@ export const podDisk =
         list: () =>
           listDirectory(podsFolder).map(uid => ({
             uid,
-            ids: listPodLogs(path.join(podsFolder, uid)).map(({ id }) => id)
+            runs: listPodLogs(path.join(podsFolder, uid)).map(({ id, name, attempt }) => ({ id, name, attempt }))
           })),
         removePod(_ctx, _, { uid }) {
           removePodFolder(podFolderOf(podsFolder, uid)).catch(error =>

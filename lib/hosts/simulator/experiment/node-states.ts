@@ -1,6 +1,6 @@
 // Tracks which nodes of a simulated cluster run their pods, and which of them clients can reach.
 
-import type { FaultConditions, FaultRecord } from '../../../faults/index.js'
+import type { FaultConditions } from '../../../faults/index.js'
 import type { SimulatedCluster } from '../../../faults/sim/index.js'
 import { outside } from '../../../runtime/actor/index.js'
 import type { CallerNode } from '../../../tools/chaos/probe/index.js'
@@ -24,25 +24,19 @@ interface Snapshot {
 /** A fault is announced up to this long before it has reached all its components. */
 const faultLagMs = 60
 
-const stopsTarget = ({ fault }: FaultRecord): boolean =>
-  ['kill', 'terminate', 'shutdown', 'pause'].includes(fault.action)
-
 export class NodeStates {
   readonly #cluster: SimulatedCluster
   readonly #names: readonly string[]
   readonly #actors: readonly string[]
-  /** The nodes that were killed as a whole. If only its kubelet was stopped, a node's containers keep running. */
-  readonly #killedNodes = new Set<string>()
   #snapshot: Snapshot | undefined
   #checkedMs = -1
 
   constructor(cluster: SimulatedCluster, names: readonly string[]) {
     this.#cluster = cluster
     this.#names = names
-    this.#actors = names.flatMap(name => [`${name}/kubelet`, `${name}/kube-proxy`])
+    this.#actors = names.flatMap(name => [`${name}/shim`, `${name}/kube-proxy`])
     const { world, injector } = cluster
-    injector.listen(({ type, record }) => {
-      if (type === 'began' && stopsTarget(record)) this.#trackKilledNodes(record)
+    injector.listen(() => {
       this.#snapshot = undefined
       world.at(world.nowMs + faultLagMs, () => {
         this.#snapshot = undefined
@@ -60,30 +54,11 @@ export class NodeStates {
     return this.#snapshot
   }
 
-  #trackKilledNodes({ id, fault, targets }: FaultRecord): void {
-    const stopped = this.#cluster.activeFaults
-      .filter(other => other.id !== id && stopsTarget(other))
-      .flatMap(other => other.targets)
-    for (const node of this.#names) {
-      const includes = (names: readonly string[]): boolean => names.includes(node) || names.includes(`${node}/kubelet`)
-      if (targets.includes(node) && fault.action !== 'pause') this.#killedNodes.add(node)
-      // Unless another fault kept it down, the node has recovered from any earlier kill.
-      else if (includes(targets) && !includes(stopped)) this.#killedNodes.delete(node)
-    }
-  }
-
   #takeSnapshot(): Snapshot {
-    const { world, injector, activeFaults } = this.#cluster
+    const { world, injector } = this.#cluster
     const { conditions } = injector
     const states = new Map(this.#cluster.parts().map(({ address, state }) => [address, state]))
-    const stateOf = (name: string) => {
-      const kubelet = states.get(`${name}/kubelet`)
-      // After a kill of the node, its containers are down until the kubelet is back.
-      if (kubelet === 'running' || this.#killedNodes.has(name)) return kubelet
-      return activeFaults.some(({ fault, targets }) => fault.action === 'pause' && targets.includes(name))
-        ? 'paused'
-        : 'running'
-    }
+    const stateOf = (name: string) => states.get(`${name}/shim`)
     const nodes = this.#names.map(name => ({
       name,
       isRunning: stateOf(name) === 'running',

@@ -1,6 +1,8 @@
 // The nodes and pods on a simulated cluster's network. They tell the sockets which link faults apply to an address, and
 // they stand in for the programs: a pod that listens accepts every connection, and responds to HTTP with 200.
 
+import { shimAddress } from '../../../containers/runtime/index.js'
+import type { ContainerTable } from '../../../containers/simulated/index.js'
 import { podInfoOf, routeBetween, type TrafficPeer } from '../../../faults/index.js'
 import type { SimulatedCluster } from '../../../faults/sim/index.js'
 import type { SimulatedConnection, SimulatedPeers, SimulatedRoute } from '../../../io/sockets/index.js'
@@ -9,8 +11,8 @@ import { PodFaults } from '../../../kubernetes/kubelet/index.js'
 import { nodeAddressOf, prefixOf } from '../../../kubernetes/network/index.js'
 import { rootSupervisor } from '../../../kubernetes/topology/index.js'
 import { machineOf, outside } from '../../../runtime/actor/index.js'
+import type { World } from '../../../runtime/sim/index.js'
 import type { ProbeCallResult } from '../../../tools/chaos/probe/index.js'
-import { ListeningContainers } from './listening-containers.js'
 import type { NodeStates } from './node-states.js'
 import { PodAddresses } from './pod-addresses.js'
 import type { StoredObjects } from './stored-objects.js'
@@ -38,7 +40,7 @@ export class PodServers implements SimulatedPeers {
   readonly #nodesByPrefix: ReadonlyMap<string, string>
   readonly #dnsAddress: string
   readonly #addresses: PodAddresses
-  readonly #containers: ListeningContainers
+  readonly #world: World
   #effects: FaultEffects | undefined
 
   constructor(
@@ -51,7 +53,7 @@ export class PodServers implements SimulatedPeers {
     this.#nodesByPrefix = new Map(Object.entries(podPrefixes).map(([node, prefix]) => [prefix, node]))
     this.#dnsAddress = dnsAddress
     this.#addresses = new PodAddresses(objects)
-    this.#containers = new ListeningContainers(cluster.world)
+    this.#world = cluster.world
   }
 
   /**
@@ -106,8 +108,10 @@ export class PodServers implements SimulatedPeers {
   #stateOf(pod: Pod, port: number): 'starting' | 'listening' | 'paused' | 'stopped' | 'other port' {
     const containers = this.#addresses.containersFor(pod, port)
     if (containers.length === 0) return 'other port'
+    const shim = shimAddress(pod.spec.nodeName ?? '')
+    const table = this.#world.threadOf(shim)?.dispatcher?.stateOf(shim) as ContainerTable | undefined
     for (const container of containers) {
-      const state = this.#containers.stateOf(pod.metadata.uid, container.name)
+      const state = table?.stateOf(pod.metadata.uid, container.name) ?? 'stopped'
       if (state !== 'listening') return state
       if (this.#currentEffects.podFaults.pauses(pod, container)) return 'paused'
     }

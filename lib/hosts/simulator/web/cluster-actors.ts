@@ -19,6 +19,7 @@ export const playgroundMachinesOf = (config: Partial<ClusterConfig>) =>
 /** The actors that a simulated cluster needs. The others are only for real containers, sockets and etcd servers. */
 const simulatedActorNames = [
   'apiserver',
+  'containers',
   'controller',
   'controller-manager',
   'dns',
@@ -27,6 +28,7 @@ const simulatedActorNames = [
   'kubelet',
   'prober',
   'scheduler',
+  'simulated-shim',
   'store',
   'supervisor'
 ]

@@ -56,7 +56,7 @@ function callerNode(cluster: ClusterWithFaults, name: string): CallerNode {
   const runs = (role: string): boolean => isRunning(cluster, `${name}/${role}`)
   return {
     name,
-    isRunning: ['kubelet', 'kube-proxy', 'containers', 'runc'].some(runs),
+    isRunning: ['kubelet', 'kube-proxy', 'shim', 'runc'].some(runs),
     isProxyDown: !runs('kube-proxy')
   }
 }

@@ -4,7 +4,7 @@
 /** A fault ends an actor with another reason, and containers and users' controllers have other addresses. */
 const crashPattern = /^(failed: |memory$)/
 const componentPattern =
-  /^[^/]+\/(store|apiserver|scheduler|controller-manager|kubelet|kube-proxy|containers|runc|fabric|dns)$/
+  /^[^/]+\/(store|apiserver|scheduler|controller-manager|kubelet|kube-proxy|containers|shim|runc|fabric|dns)$/
 
 const controllerCauses: ReadonlyMap<string, string> = new Map([
   ['memory', 'ran out of memory'],

@@ -215,7 +215,7 @@ class Settler {
     const { config, topology, runtime } = this.#cluster
     return (
       config.runtime === 'stand-in' &&
-      topology.machines.some(({ name }) => Number(runtime.facts.of(`${name}/containers`)?.startingMocks) > 0)
+      topology.machines.some(({ name }) => Number(runtime.facts.of(`${name}/shim`)?.startingMocks) > 0)
     )
   }
 

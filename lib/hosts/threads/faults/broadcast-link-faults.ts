@@ -66,7 +66,7 @@ export function stoppedNodes(
 ): Record<string, 'down' | 'paused'> {
   return Object.fromEntries(
     topology.machines.flatMap(({ name, children }) => {
-      const runtime = children.some(({ actor }) => actor === 'runc') ? 'runc' : 'containers'
+      const runtime = children.some(({ actor }) => actor === 'runc') ? 'runc' : 'shim'
       const held = ['kubelet', 'kube-proxy', runtime].map(role => parts[`${name}/${role}`])
       return held.includes(undefined) ? [] : [[name, held.every(part => part?.isDown) ? 'down' : 'paused']]
     })

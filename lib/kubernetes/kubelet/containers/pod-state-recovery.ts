@@ -8,7 +8,7 @@
 
 import { type Container, type ContainerStatus, type Pod, shouldRestart } from '../../kinds/index.js'
 import { parseTime } from '../../object/index.js'
-import type { ContainerExit, ContainerReport } from '../container-runtime-interface.js'
+import type { ContainerExit, ContainerReport, ContainerRuntime, RunOnDisk } from '../container-runtime-interface.js'
 import {
   type ContainerRun,
   type ContainerView,
@@ -20,20 +20,23 @@ import {
 } from '../container-state-snapshot.js'
 
 const unknownReason = 'ContainerStatusUnknown'
+const rebootExit = { exitCode: 255, reason: 'Unknown' }
 
 export function recoverContainerViews(
   pod: Pod,
   reports: readonly ContainerReport[],
   nowMs: number,
-  isOnDisk: (id: string) => boolean = () => false
+  disk: Pick<ContainerRuntime, 'isOnDisk' | 'runsOnDisk'> = { isOnDisk: () => false, runsOnDisk: () => [] }
 ): Map<string, ContainerView> {
   const views = new Map<string, ContainerView>()
+  const runsOnDisk = disk.runsOnDisk(pod.metadata.uid ?? '')
   const statuses = [
     ...(pod.status?.initContainerStatuses ?? []),
     ...(pod.status?.containerStatuses ?? []),
     ...(pod.status?.ephemeralContainerStatuses ?? [])
   ]
-  for (const { name } of containersOf(pod)) {
+  for (const container of containersOf(pod)) {
+    const { name } = container
     const containerReports = reports
       .filter(({ config }) => config.name === name)
       .sort((a, b) => b.config.attempt - a.config.attempt)
@@ -41,7 +44,14 @@ export function recoverContainerViews(
     views.set(
       name,
       recoverRemovedForRestart(containerReports, status, nowMs) ??
-        (containerReports.length > 0 ? fromReports(containerReports, status) : fromStatus(status, nowMs, isOnDisk))
+        (containerReports.length > 0
+          ? fromReports(containerReports, status)
+          : withUnreportedRun(
+              fromStatus(status, nowMs, id => disk.isOnDisk(id)),
+              container,
+              runsOnDisk,
+              nowMs
+            ))
     )
   }
   if (reports.length === 0 && pod.metadata.deletionTimestamp === undefined)
@@ -126,7 +136,7 @@ function fromStatus(
     const isRebooted = state?.running !== undefined && isOnDisk(run.id)
     return {
       ...newContainerView,
-      run: isRebooted ? { ...withoutMessage, exitCode: 255, reason: 'Unknown' } : run,
+      run: isRebooted ? { ...withoutMessage, ...rebootExit } : run,
       previousRun,
       restartCount
     }
@@ -135,6 +145,31 @@ function fromStatus(
   if (state?.waiting?.reason === 'PodInitializing' || state?.waiting?.reason === 'ContainerCreating')
     return { ...newContainerView, previousRun, restartCount }
   return { ...newContainerView, run: state?.waiting && previousRun, restartCount }
+}
+
+/** Adds a run that the status never showed, such as one that was in its postStart hook when its machine went down. */
+function withUnreportedRun(
+  view: ContainerView,
+  { name, image = '' }: Container,
+  runsOnDisk: readonly RunOnDisk[],
+  nowMs: number
+): ContainerView {
+  const nextAttempt = view.restartCount + (view.run === undefined ? 0 : 1)
+  const unreported = runsOnDisk.filter(run => run.name === name && run.attempt >= nextAttempt)
+  const [last] = unreported.sort((a, b) => b.attempt - a.attempt)
+  if (last === undefined) return view
+  const { id, attempt } = last
+  const times = { startedAtMs: nowMs, finishedAtMs: nowMs }
+  const run: ContainerRun = {
+    id,
+    attempt,
+    phase: 'exited',
+    image,
+    imageId: view.run?.imageId ?? '',
+    ...times,
+    ...rebootExit
+  }
+  return { ...newContainerView, run, previousRun: view.run ?? view.previousRun, restartCount: attempt }
 }
 
 function willRestart(pod: Pod, container: Container, exitCode: number): boolean {

@@ -8,7 +8,7 @@ import { type Delay, delay, type Flow, type FlowHandle } from '../../../runtime/
 import { ignoresStopSignal } from '../../container-environment/index.js'
 import type { Container, LifecycleHandler, Pod } from '../../kinds/index.js'
 import type { ContainerView, PodTermination, PodView } from '../container-state-snapshot.js'
-import { refusal } from '../node/runtime-health.js'
+import { type RuntimeOutage, refusal, requestTimeoutMs } from '../node/runtime-health.js'
 import { type ContainerStop, isReadyToTerminate } from '../pod-sync-plan.js'
 import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 import { isSimulated } from '../probes/prober.js'
@@ -16,6 +16,7 @@ import type { ContainerRecord } from './container-spec-and-back-offs.js'
 import { graceMs, graceSecondsMin, killingEventMessage, runHook } from './grace-periods-hooks-and-deletion.js'
 
 const killRepeatMs = 5_000 // SIGKILL is repeated at this interval until the container exits.
+const deadlineExceeded = 'rpc error: code = DeadlineExceeded desc = context deadline exceeded'
 
 export interface ContainerStopsOwner {
   readonly pod: Pod
@@ -35,8 +36,8 @@ interface StopState {
   killAtMs: number
   isHookDone: boolean // True if the preStop hook has finished, or if there is none.
   isSignalled: boolean
-  /** The runtime is dead. The stop is not repeated, because the container has died with it. */
-  isRefused: boolean
+  /** The outage in which a signal was due. The signal is sent when the runtime is back. */
+  deferredBy: RuntimeOutage | undefined
 }
 
 export class ContainerStops {
@@ -70,7 +71,7 @@ export class ContainerStops {
       killAtMs: this.#host.ctx.clusterMs + timeoutMs,
       isHookDone: false,
       isSignalled: false,
-      isRefused: false
+      deferredBy: undefined
     }
     this.#stopping ??= new Map()
     this.#stopping.set(container.name, stopping)
@@ -94,22 +95,26 @@ export class ContainerStops {
     for (const { container } of records) {
       const stopping = this.#stopping?.get(container.name)
       const run = this.#owner.view(container.name)?.run
-      if (stopping === undefined || stopping.isRefused || run?.phase !== 'running') continue
+      if (stopping === undefined || run?.phase !== 'running') continue
       // A second deletion may shorten the grace period.
       if (view.termination?.cause === 'deleted') {
         stopping.killAtMs = Math.min(stopping.killAtMs, nowMs + graceMs(this.#owner.pod, container, 'pod'))
       }
       if (stopping.killAtMs <= nowMs || this.#shouldSignal(stopping, container, view)) {
-        if (this.#host.runtimeHealth.outageOf(this.#host.runtime) !== undefined) {
-          this.#reportRefusal(container, stopping)
+        const outage = this.#host.runtimeHealth.outageOf(this.#host.runtime)
+        if (outage !== undefined) {
+          this.#defer(container, stopping, outage)
           continue
         }
-        const { isSignalled } = stopping
+        // Upstream's request has timed out, and it has gone on to stop the sandbox, which kills the container.
+        const hasTimedOut = stopping.deferredBy === 'blocked' && nowMs > stopping.killAtMs + requestTimeoutMs
+        if (hasTimedOut) this.#reportFailure(container, stopping, deadlineExceeded)
+        stopping.deferredBy = undefined
+        const isSignalled = stopping.isSignalled || hasTimedOut
         stopping.killAtMs = isSignalled
           ? nowMs + killRepeatMs
           : Math.max(stopping.killAtMs, nowMs + graceSecondsMin * 1000)
         stopping.isSignalled = true
-        // A simulated runtime reports the exit synchronously during these calls.
         if (isSignalled) this.#host.runtime.stop(run.id, 'SIGKILL')
         else if (this.#wouldIgnoreSignal(container)) this.handleIgnoredSignal(container.name)
         else this.#host.runtime.stop(run.id, undefined)
@@ -149,11 +154,17 @@ export class ContainerStops {
     })
   }
 
-  #reportRefusal({ name }: Container, stopping: StopState): void {
-    stopping.isRefused = true
+  #defer(container: Container, stopping: StopState, outage: RuntimeOutage): void {
+    if (stopping.deferredBy !== undefined) return
+    stopping.deferredBy = outage
+    if (outage === 'blocked') return
     this.#owner.handleRefusal()
+    this.#reportFailure(container, stopping, refusal)
+  }
+
+  #reportFailure({ name }: Container, stopping: StopState, error: string): void {
     if (stopping.cause !== 'pod') return
-    const message = `error killing pod: failed to "KillContainer" for "${name}" with KillContainerError: "${refusal}"`
+    const message = `error killing pod: failed to "KillContainer" for "${name}" with KillContainerError: "${error}"`
     this.#host.recorder.event(eventReferenceOf({ pod: this.#owner.pod }), 'Warning', 'FailedKillPod', message)
   }
 

@@ -241,7 +241,6 @@ export class NodeAgent {
     const { facts, statusReportMs, pressure, runtimeHealth } = this.#options
     const nowMs = this.#ctx.clusterMs
     const problems = pressure.problems(nowMs)
-    runtimeHealth.checkSilent()
     const runtimeCauses = runtimeHealth.outageCauses()
     const reported: readonly ReportedProblem[] =
       runtimeCauses.length > 0 ? [...problems, 'runtime', ...runtimeHealth.relistProblems()] : problems

@@ -1,8 +1,8 @@
 // Tracks whether the node's container runtimes respond, as upstream's pkg/kubelet/runtime.go does. A runtime that
 // starts on demand is healthy until it is first needed.
 //
-// Upstream asks for the runtime's status every 5 s. Here, a runtime is asked only if it has died, has failed a request
-// or has been silent for a while, so that an idle node sends no more messages than its relists.
+// Upstream calls the runtime every second. Here, a check is needed only if a runtime has died, has failed a request or
+// has announced a pause. A check is a relist, so an outage ends only when the kubelet knows what it has missed.
 
 import { type Cause, type Context, type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import type { ContainerRuntime } from '../container-runtime-interface.js'
@@ -10,11 +10,10 @@ import { formatGoDuration } from '../crash-back-off.js'
 
 /** Upstream counts a runtime as down when its last successful status check is this old. */
 const downAfterMs = 30_000
-/**
- * A hung runtime also blocks upstream's update of the node's status, until a request times out after two minutes. This
- * is shorter, because a hang begins about 20 s before the first check that fails here.
- */
-const hungAfterMs = 100_000
+/** A hung runtime also blocks upstream's update of the node's status, until a request times out. */
+export const requestTimeoutMs = 120_000
+/** A hang that nothing announced is found by a check at this interval. */
+export const relistIntervalMs = 30_000
 const relistThresholdMs = 180_000
 /** The cluster clock can be advanced while a runtime restarts, so an outage must also last this long in real time. */
 const outageMsMin = 2_000
@@ -25,16 +24,29 @@ const refusingMs = downAfterMs - 2_500
 
 /**
  * What an outage means for the pods of a runtime. While it is `refusing`, each pod is synced until a call fails. While
- * it is `dead`, probes and the stops that are under way go on. A `blocked` pod waits, because a runtime hangs or
- * another one is down.
+ * it is `dead`, the stops that are under way fail. A `blocked` pod waits, because a runtime hangs or another one is
+ * down. Probes always go on.
  */
 export type RuntimeOutage = 'refusing' | 'dead' | 'blocked'
 
 /** The error of a call to a dead runtime. */
 export const refusal = 'rpc error: code = Unavailable desc = connection error: connect: connection refused'
 
-interface RuntimeState {
+export interface RuntimeActors {
   readonly runtime: ContainerRuntime
+  readonly address: string
+  /** The address of the actor with which the containers would die. */
+  readonly shim: string
+}
+
+interface RuntimeCallbacks {
+  /** Called after each successful check, with the time at which it began. */
+  readonly onRelisted: (actors: RuntimeActors, askedAtMs: number) => void
+  /** Called when all runtimes respond again. */
+  readonly onRecovered: () => void
+}
+
+interface RuntimeState extends RuntimeActors {
   respondedAtMs: number // On the cluster clock.
   check: FlowHandle | undefined
   outage: Outage | undefined
@@ -48,15 +60,18 @@ interface Outage {
 
 export class RuntimeHealth {
   readonly #ctx: Context<unknown>
-  readonly #onRecovered: () => void
+  readonly #callbacks: RuntimeCallbacks
   /** The key is the address of the runtime's actor. */
   readonly #states = new Map<string, RuntimeState>()
   #outageCount = 0
 
-  /** `onRecovered` is called when all runtimes respond again. */
-  constructor(ctx: Context<unknown>, onRecovered: () => void) {
+  constructor(ctx: Context<unknown>, callbacks: RuntimeCallbacks) {
     this.#ctx = ctx
-    this.#onRecovered = onRecovered
+    this.#callbacks = callbacks
+  }
+
+  get hasOutage(): boolean {
+    return this.#outageCount > 0
   }
 
   /** Returns undefined if all runtimes of the node respond. */
@@ -67,30 +82,19 @@ export class RuntimeHealth {
     return this.#ctx.clusterMs - outage.sinceClusterMs < refusingMs ? 'refusing' : 'dead'
   }
 
-  recordResponse(address: string, runtime: ContainerRuntime): void {
-    const state = this.#stateOf(address, runtime)
-    state.respondedAtMs = this.#ctx.clusterMs
-    if (state.outage === undefined) return
-    state.outage = undefined
-    this.#outageCount--
-    if (this.#outageCount === 0) this.#onRecovered()
+  recordResponse(actors: RuntimeActors): void {
+    this.#stateOf(actors).respondedAtMs = this.#ctx.clusterMs
   }
 
-  recordDeath(address: string, runtime: ContainerRuntime): void {
-    const state = this.#stateOf(address, runtime)
-    this.#recordOutage(state, 'dead', this.#ctx.clusterMs)
-    this.#startCheck(state)
+  recordDeath(actors: RuntimeActors): void {
+    this.#recordOutage(this.#stateOf(actors), 'dead', this.#ctx.clusterMs)
+    this.check(actors)
   }
 
-  /** Checks a runtime after a request has got no reply from it. */
-  recordFailure(address: string, runtime: ContainerRuntime): void {
-    this.#startCheck(this.#stateOf(address, runtime))
-  }
-
-  /** Checks the runtimes that have been silent for long, without waiting for the results. */
-  checkSilent(): void {
-    for (const state of this.#states.values())
-      if (this.#ctx.clusterMs - state.respondedAtMs > downAfterMs) this.#startCheck(state)
+  /** Relists until the runtime responds, without waiting for the result. */
+  check(actors: RuntimeActors): void {
+    const state = this.#stateOf(actors)
+    if (state.check?.done !== false) state.check = this.#ctx.run(this.#checkUntilUp(state))
   }
 
   /** Returns a cause for each runtime whose outage has lasted long enough to make the node not ready. */
@@ -100,7 +104,7 @@ export class RuntimeHealth {
       if (outage === undefined || this.#ctx.nowMs - outage.sinceMs < outageMsMin) continue
       const forMs = this.#ctx.clusterMs - outage.sinceClusterMs
       if (outage.type === 'dead' && forMs >= downAfterMs) causes.push({ type: 'exit', address })
-      if (outage.type === 'hung' && forMs >= hungAfterMs) causes.push({ type: 'silence', address, forMs })
+      if (outage.type === 'hung' && forMs >= requestTimeoutMs) causes.push({ type: 'silence', address, forMs })
     }
     return causes
   }
@@ -114,10 +118,10 @@ export class RuntimeHealth {
     return [`PLEG is not healthy: pleg was last seen active ${ago} ago; threshold is ${threshold}`]
   }
 
-  #stateOf(address: string, runtime: ContainerRuntime): RuntimeState {
+  #stateOf(actors: RuntimeActors): RuntimeState {
     const respondedAtMs = this.#ctx.clusterMs
-    const state = this.#states.get(address) ?? { runtime, respondedAtMs, check: undefined, outage: undefined }
-    this.#states.set(address, state)
+    const state = this.#states.get(actors.address) ?? { ...actors, respondedAtMs, check: undefined, outage: undefined }
+    this.#states.set(actors.address, state)
     return state
   }
 
@@ -127,18 +131,23 @@ export class RuntimeHealth {
     if (before === undefined) this.#outageCount++
   }
 
-  #startCheck(state: RuntimeState): void {
-    if (state.check === undefined || state.check.done) state.check = this.#ctx.run(this.#checkUntilUp(state))
-  }
-
-  /** The runtime reports a successful check as it does any other reply, which leads to `recordResponse`. */
   *#checkUntilUp(state: RuntimeState): Flow<void> {
     for (let retryMs = checkRetryMs.min; ; retryMs = Math.min(2 * retryMs, checkRetryMs.max)) {
       const askedAtMs = this.#ctx.clusterMs
-      const result = state.runtime.checkHealth === undefined ? 'up' : yield* state.runtime.checkHealth()
-      if (result === 'up') return
-      this.#recordOutage(state, result, askedAtMs)
+      const result = yield* state.runtime.relist()
+      if (result === 'up') return this.#recordRelist(state, askedAtMs)
+      // A hang began at some time since the last response.
+      const unnoticedMs = result === 'hung' ? Math.min(askedAtMs - state.respondedAtMs, relistIntervalMs) / 2 : 0
+      this.#recordOutage(state, result, askedAtMs - unnoticedMs)
       yield* sleep('monotonic', retryMs)
     }
+  }
+
+  #recordRelist(state: RuntimeState, askedAtMs: number): void {
+    this.#callbacks.onRelisted(state, askedAtMs)
+    if (state.outage === undefined) return
+    state.outage = undefined
+    this.#outageCount--
+    if (this.#outageCount === 0) this.#callbacks.onRecovered()
   }
 }

@@ -50,8 +50,7 @@ export class NodeRuntimes {
   /** Removes the files, containers and sandboxes of all pods whose UID is not in `podUids`. Returns the containers. */
   removeOrphans(podUids: ReadonlySet<string>): ContainerReport[] {
     const removed: ContainerReport[] = []
-    for (const uid of this.defaultRuntime.podsOnDisk?.() ?? [])
-      if (!podUids.has(uid)) this.defaultRuntime.removePodFiles?.(uid)
+    for (const uid of this.defaultRuntime.podsOnDisk()) if (!podUids.has(uid)) this.defaultRuntime.removePodFiles(uid)
     for (const runtime of this.all) {
       const orphans = runtime.orphanedContainers(podUids)
       for (const { config } of orphans) runtime.remove(config.id)

@@ -58,7 +58,7 @@ export class PodContainers {
     this.#owner = owner
     this.#probes = new PodProbes(host, owner)
     this.#stops = new ContainerStops(host, owner)
-    this.views = recoverContainerViews(this.#pod, reports, this.#nowMs, id => host.runtime.isOnDisk(id))
+    this.views = recoverContainerViews(this.#pod, reports, this.#nowMs, host.runtime)
     addRecords(this.#records, this.#pod)
   }
 
@@ -166,7 +166,7 @@ export class PodContainers {
     return this.runWithoutRuntime(view, nowMs, records)
   }
 
-  /** Does the part of `run` that goes on while the runtime is dead. */
+  /** Does the part of `run` that goes on while the runtime does not respond. */
   runWithoutRuntime(view: PodView, nowMs: number, records = [...this.#records.values()]): number {
     return Math.min(
       this.#stops.run(records, view, nowMs),
@@ -387,7 +387,7 @@ export class PodContainers {
     this.#host.recorder.event(eventReferenceOf({ pod: this.#pod, ...record }), 'Warning', 'BackOff', event)
   }
 
-  /** Marks all running containers as exited after the runtime's thread has died. */
+  /** Marks all running containers as exited after their shim has died. */
   handleRuntimeLost(reason: string): void {
     for (const [name, { run }] of [...this.views])
       if (run?.phase === 'running') this.#recordMissing(name, `its thread ended: ${reason}`)

@@ -1,9 +1,9 @@
 // Monitors the actors of the node's container runtimes. It notifies the pod workers when a relist shows that containers
-// have changed, and when such an actor is back after its death. Until then, a kubelet cannot know what became of them.
+// have changed. If they have died with their shim, a kubelet learns that only when the runtime is back.
 
 import { type Context, type Flow, sleep } from '../../../runtime/actor/index.js'
-import type { ContainerReport, ContainerRuntime } from '../container-runtime-interface.js'
-import type { RuntimeHealth } from '../node/runtime-health.js'
+import type { ContainerReport } from '../container-runtime-interface.js'
+import type { RuntimeActors, RuntimeHealth } from '../node/runtime-health.js'
 import type { Relist } from './relist.js'
 import type { PodWorkers } from './workers.js'
 
@@ -15,9 +15,9 @@ const killWaitMsMax = 3_000
 export class RuntimeMonitor {
   readonly #ctx: Context<unknown>
   readonly #workers: PodWorkers
-  /** The runtimes whose actor is running, by the actor's address. */
-  readonly #monitored = new Map<string, ContainerRuntime>()
-  /** Why each runtime that has not responded since its death has died, by the actor's address. */
+  /** The actors that are running, by their address. */
+  readonly #monitored = new Map<string, RuntimeActors>()
+  /** Why each shim whose runtime has not been relisted since has died, by its address. */
   readonly #deathReasons = new Map<string, string>()
   readonly #health: RuntimeHealth
   readonly #relist: Relist
@@ -29,22 +29,36 @@ export class RuntimeMonitor {
     this.#health = health
   }
 
-  handleResponse(address: string, runtime: ContainerRuntime): void {
-    if (!this.#monitored.has(address)) this.#ctx.monitor(address)
-    this.#monitored.set(address, runtime)
-    const reason = this.#deathReasons.get(address)
-    this.#deathReasons.delete(address)
-    if (reason !== undefined) this.#workers.handleRuntimeLost(runtime, reason)
-    this.#health.recordResponse(address, runtime)
+  handleResponse(actors: RuntimeActors): void {
+    for (const address of [actors.address, actors.shim]) {
+      if (!this.#monitored.has(address)) this.#ctx.monitor(address)
+      this.#monitored.set(address, actors)
+    }
+    this.#health.recordResponse(actors)
+  }
+
+  handleWarning(address: string): void {
+    const actors = this.#monitored.get(address)
+    if (actors === undefined) return
+    this.#health.recordResponse(actors)
+    this.#health.check(actors)
+  }
+
+  handleRelist(actors: RuntimeActors, askedAtMs: number): void {
+    this.handleResponse(actors)
+    const reason = this.#deathReasons.get(actors.shim)
+    this.#deathReasons.delete(actors.shim)
+    if (reason === undefined) this.#workers.reconcile(actors.runtime, askedAtMs)
+    else this.#workers.handleRuntimeLost(actors.runtime, reason)
   }
 
   handleDown(address: string, reason: string): void {
-    const runtime = this.#monitored.get(address)
-    if (runtime === undefined) return
+    const actors = this.#monitored.get(address)
+    if (actors === undefined) return
     this.#monitored.delete(address)
-    this.#deathReasons.set(address, reason)
-    this.#ctx.log('containers lost', { reason })
-    this.#health.recordDeath(address, runtime)
+    if (address === actors.shim) this.#deathReasons.set(address, reason)
+    this.#ctx.log(address === actors.shim ? 'containers lost' : 'runtime lost', { reason })
+    this.#health.recordDeath(actors)
   }
 
   /** The kubelet waits for a container that it stops, and learns of any other exit at its next relist. */
@@ -73,12 +87,7 @@ export class RuntimeMonitor {
     while (isUnnoticed() && this.#ctx.nowMs < deadlineMs) yield* sleep('monotonic', killPollMs)
   }
 
-  /** Lists the containers of each monitored runtime, and reconciles the pod workers with the result. */
-  *relist(): Flow<void> {
-    for (const runtime of [...this.#monitored.values()]) {
-      const listedAtMs = this.#ctx.clusterMs
-      const isListed = yield* runtime.recover()
-      if (isListed && this.#deathReasons.size === 0) this.#workers.reconcile(runtime, listedAtMs)
-    }
+  checkAll(): void {
+    for (const actors of this.#monitored.values()) this.#health.check(actors)
   }
 }

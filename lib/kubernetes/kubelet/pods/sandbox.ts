@@ -45,6 +45,7 @@ export class PodSandbox {
   #ip: string | undefined
   #handler: string | undefined // The handler of the pod's RuntimeClass, once it has been resolved.
   #report: SandboxReport | undefined
+  #exists = false // True while the pod has a sandbox, even if its runtime only pretends to create one.
   #isCreated = false // True while the runtime may have a sandbox that has not been stopped.
   /** The pod labels that were last registered with the network for this address, as JSON. */
   #assignedLabels: string | undefined
@@ -78,6 +79,7 @@ export class PodSandbox {
     }
     this.#report = host.runtime.sandboxes().find(({ pod }) => pod.uid === owner.uid)
     this.#isCreated = this.#report !== undefined
+    this.#exists = this.#isCreated
   }
 
   get pod(): Pod {
@@ -98,7 +100,12 @@ export class PodSandbox {
   }
 
   get exists(): boolean {
-    return this.#report !== undefined
+    return this.#exists
+  }
+
+  /** Whether the last attempt to mount the volumes has failed. */
+  get isMounting(): boolean {
+    return this.#mountTries > 0
   }
 
   get isAttaching(): boolean {
@@ -108,8 +115,10 @@ export class PodSandbox {
   /** Sets up the sandbox. Returns the delay before the next attempt, or undefined if the sandbox is ready. */
   *prepare(): Flow<number | undefined> {
     const retryMs = yield* this.#prepare()
-    if (retryMs === undefined) this.#owner.history.setSandboxProblem(undefined)
-    return retryMs
+    if (retryMs !== undefined) return retryMs
+    this.#exists = true
+    this.#owner.history.setSandboxProblem(undefined)
+    return undefined
   }
 
   *#prepare(): Flow<number | undefined> {
@@ -124,6 +133,10 @@ export class PodSandbox {
       if (this.#volumes.isWaiting) return attachPollMs
       return Math.min(mountRetryMs.min * 2 ** this.#mountTries++, mountRetryMs.max)
     }
+    this.#mountTries = 0
+    const outage = this.#host.runtimeHealth.outageOf(this.#host.runtime)
+    if (outage !== undefined && outage !== 'blocked') this.reportRefusal()
+    if (outage !== undefined) return 0
     if (this.#host.runtime.model !== undefined) {
       this.#areVolumesAttached ||= yield* awaitAttachments(this.#host, this)
       if (!this.#areVolumesAttached) return driverPollMs
@@ -219,6 +232,7 @@ export class PodSandbox {
       yield* sleep('monotonic', stopRetryMs)
     }
     this.#isCreated = false
+    this.#exists = false
     this.#report = undefined
   }
 
@@ -229,6 +243,7 @@ export class PodSandbox {
   }
 
   #forget(): void {
+    this.#exists = false
     this.#report = undefined
     this.#areDevicesPrepared = false
     this.#volumes?.unmount()
@@ -308,7 +323,9 @@ export class PodSandbox {
     for (const ip of [this.#report?.pod.ip ?? '', ...reports.map(({ config }) => config.pod.ip)])
       if (ip !== '' && this.#host.addresses.adopt(ip, this.#owner.uid)) this.#ip = ip
     const hadSandbox = findCondition(this.pod.status?.conditions, 'PodReadyToStartContainers')?.status === 'True'
-    this.#isLost = hadSandbox && this.#host.isRebooted && !this.exists && reports.length === 0
+    const hasRun = this.#host.runtime.runsOnDisk(this.#owner.uid).length > 0
+    this.#exists ||= reports.length > 0
+    this.#isLost = (hadSandbox || hasRun) && this.#host.isRebooted && !this.#exists
   }
 
   /** Resumes managing the address, volumes and devices of containers that were started before a kubelet restart. */

@@ -7,7 +7,8 @@
 // Upstream syncs a pod less often: at a relist that shows a change, at an edit, and periodically. Only those occasions
 // update its volumes and trigger its readiness probes (`#resync`).
 //
-// While a container runtime does not respond, the worker is blocked, and the pod keeps its last status.
+// While a container runtime does not respond, the worker is blocked, and the pod keeps its last status. Only its
+// probes and the retries of its mounts go on.
 
 import { type Delay, delay, type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
 import { lastChangeOf } from '../../client/index.js'
@@ -199,7 +200,7 @@ export class PodWorker {
     this.#resync()
     this.sync()
     // Upstream writes a probe's result without a sync.
-    if (isReadinessChange && this.#isBlocked) this.#writer.requestWrite()
+    if (isReadinessChange && this.#isBlocked && this.#outage !== 'blocked') this.#writer.requestWrite()
   }
 
   // Events -------------------------------------------------------------------------------------------
@@ -268,7 +269,7 @@ export class PodWorker {
     this.sync()
   }
 
-  /** Called when the runtime's thread has died, together with all containers in it. */
+  /** Called when the runtime's shim has died, together with all containers. */
   handleRuntimeLost(reason: string): void {
     // Syncs are suppressed until the containers have been reset, so that no regular container restarts ahead of the
     // init containers.
@@ -302,7 +303,7 @@ export class PodWorker {
     for (let pass = 0; this.#needsSync && pass < passesMax; pass++) {
       this.#needsSync = false
       if (!this.#isBlocked) this.#syncOnce()
-      else if (this.#outage !== 'blocked') this.#wakeAt(this.containers.runWithoutRuntime(this.#view, this.#nowMs))
+      else this.#syncWithoutRuntime()
     }
     this.#isSyncing = false
     if (this.#needsSync) this.#host.wakeAt(this.uid, this.#nowMs)
@@ -328,6 +329,14 @@ export class PodWorker {
     for (const stop of plan.stop) this.containers.stop(stop)
     this.#wakeAt(Math.min(plan.wakeAtMs, this.containers.run(this.#view, nowMs)))
     if (plan.isTerminated && this.#starting === undefined) this.#finish()
+  }
+
+  #syncWithoutRuntime(): void {
+    this.#wakeAt(this.containers.runWithoutRuntime(this.#view, this.#nowMs))
+    if (!this.#sandbox.isMounting || this.#starting !== undefined) return
+    const { start, wakeAtMs } = planPod(this.#pod, this.#view, this.#nowMs)
+    if (start.length > 0) this.#start(start)
+    if (wakeAtMs > this.#nowMs) this.#wakeAt(wakeAtMs)
   }
 
   #finish(): void {
@@ -386,7 +395,7 @@ export class PodWorker {
   // Starting -------------------------------------------------------------------------------------------
 
   #start(containers: readonly Container[]): void {
-    if (this.#outage !== undefined) return this.#failStart(containers)
+    if (this.#outage !== undefined && !this.#sandbox.isMounting) return this.#failStart(containers)
     const flow = this.#host.ctx.run(this.#startAll(containers))
     this.#starting = flow.done ? undefined : flow
   }
@@ -446,7 +455,7 @@ export class PodWorker {
     for (const flow of this.#flows ?? []) flow.cancel()
     this.containers.removeAll()
     this.#sandbox.remove()
-    this.runtime.removePodFiles?.(this.uid)
+    this.runtime.removePodFiles(this.uid)
     this.#host.released(this.uid)
   }
 

@@ -170,7 +170,7 @@ export class PodWorkers {
     for (const worker of [...this.#workers.values()]) worker.sync()
   }
 
-  /** Called when a runtime has died, together with all its containers. */
+  /** Called when the shim of a runtime has died, together with all its containers. */
   handleRuntimeLost(runtime: ContainerRuntime, reason: string): void {
     for (const worker of this.#workersOf(runtime)) worker.handleRuntimeLost(reason)
   }

@@ -63,7 +63,7 @@ const electionEvents: ReadonlySet<StoryEvent['what']> = new Set(['orphaned', 'le
 const podLossEvents: ReadonlySet<StoryEvent['what']> = new Set(['lacking', 'failing', 'givenUp'])
 /** These faults make their targets exit, so such an exit is not a reaction. */
 const stoppingActions = new Set(['kill', 'stop', 'shutdown', 'terminate', 'crash', 'corrupt-disk'])
-const podActors = new Set(['kubelet', 'containers', 'container', 'runc'])
+const podActors = new Set(['kubelet', 'containers', 'shim', 'simulated-shim', 'container', 'runc'])
 
 export class FaultImpactTracker {
   /** The cluster history, without messages. */

@@ -102,10 +102,10 @@ export function findServiceFailure(source: CauseSource, cause: ServiceCause, eff
   }
   const period = periodBefore(effect, forMs)
   const client = actorOfRecord(effect)
-  const runtime = `${history.lastWriteOf(pod)?.entry.state?.node}/containers`
+  const shim = `${history.lastWriteOf(pod)?.entry.state?.node}/shim`
   const isInTheWay = (span: FaultSpan): boolean =>
-    stops(span, runtime) ||
-    blocksMessages(history, span, client, runtime, period) ||
+    stops(span, shim) ||
+    blocksMessages(history, span, client, shim, period) ||
     (span.pods.includes(pod) && blocksPod(span, client, period))
   const blocking = strongest(history.faults.during(period).filter(isInTheWay))
   if (blocking.length > 0) return faultsOf(blocking)

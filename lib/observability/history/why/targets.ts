@@ -12,7 +12,7 @@ export interface TargetSource {
   readonly components: readonly ComponentState[]
 }
 
-const runtimes = ['containers', 'runc']
+const runtimes = ['containers', 'shim', 'runc']
 
 /** Returns whether a target selects by labels, which the record does not have. */
 export const selectsByLabel = (text: string): boolean => text.startsWith('zone/') || isLabelTarget(text)

@@ -8,7 +8,7 @@ import { hidePrivateText } from './private-text.js'
  * The text of messages to and from these addresses is removed. The I/O ports handle tokens, passwords, encryption keys
  * and the audit log. Containers and their runtimes handle variables, commands and output.
  */
-const privateAddressPattern = /:(secrets|named-files|local-grpc)$|\/(containers|runc|container-\w+)(:|$)/
+const privateAddressPattern = /:(secrets|named-files|local-grpc)$|\/(containers|shim|runc|container-\w+)(:|$)/
 
 export function redactRecord(record: TraceRecord): TraceRecord {
   switch (record.what) {

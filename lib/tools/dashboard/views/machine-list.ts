@@ -69,6 +69,8 @@ const componentOrder = [
   'reconciler',
   'kubelet',
   'containers',
+  'shim',
+  'simulated-shim',
   'runc',
   'kube-proxy',
   'dns'

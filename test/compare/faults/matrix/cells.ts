@@ -40,8 +40,6 @@ function isInTime(times: readonly (number | null)[], time: number | null): boole
 export const isAffected = (runs: readonly Facts[], baselineRuns: readonly Facts[], endS: number): boolean =>
   runs.every(run => compareCell(baselineRuns, run, endS).verdict === 'differs')
 
-/** Leaves out the facts that need programs. A simulated container has no process, and no Events for its image. */
-export const withoutContainers = (facts: Facts): Facts =>
-  Object.fromEntries(
-    Object.entries(facts).filter(([fact]) => !/^containers |^event Pod (Pulling|Pulled|Created)$/.test(fact))
-  )
+/** Leaves out the Events that a simulated container does not get. */
+export const withoutImageEvents = (facts: Facts): Facts =>
+  Object.fromEntries(Object.entries(facts).filter(([fact]) => !/^event Pod (Pulling|Pulled|Created)$/.test(fact)))

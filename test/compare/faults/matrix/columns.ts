@@ -76,7 +76,3 @@ export const columns: readonly Column[] = [
   { name: 'store leader paused', faults: on('pause', 'control-2/store') },
   { name: 'store quorum paused', faults: on('pause', ...followers) }
 ]
-
-/** In the simulator, containers live in the kubelet, and there is no runtime that could fail. */
-export const needsPrograms = ({ faults = [], laterFaults = [] }: Column): boolean =>
-  [...faults, ...laterFaults].some(({ target }) => target === runtime)

@@ -17,7 +17,7 @@ import { ThreadsPlane } from '../planes/threads.js'
 import { upstreamPrograms } from '../planes/upstream-commands.js'
 import { requireUpstream, runOnUpstream } from '../record-upstream.js'
 import { type Runner, runAll } from '../run-all.js'
-import { baseline, needsPrograms } from './columns.js'
+import { baseline } from './columns.js'
 import { type Cell, columnResultsOf, judgeColumn } from './judge-column.js'
 import { isKnownDifference } from './known-differences.js'
 import { type ColumnResults, isRecorded, readRuns, runsMin, writeRuns } from './recording.js'
@@ -83,9 +83,7 @@ export async function compareMatrix(args: string[]): Promise<boolean> {
   if (!(jobs >= 1)) throw new Error('--jobs takes a positive number')
   const matching = sheetColumns.filter(({ id }) => new RegExp(values.only).test(id))
   if (values.record) return record(matching, jobs, Number(values.runs))
-  const selected = matching
-    .filter(column => !(values.sim && needsPrograms(column)))
-    .filter(column => hasCells(column, values.sealed))
+  const selected = matching.filter(column => hasCells(column, values.sealed))
   if (selected.length === 0) throw new Error('no column is selected')
   const recorded = selected.filter(isRecorded)
   for (const { id } of selected.filter(column => !isRecorded(column))) console.log(`not recorded twice: ${id}`)

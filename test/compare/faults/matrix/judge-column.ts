@@ -1,7 +1,7 @@
 // Judges each cell of a column against upstream's recorded runs.
 
 import type { Results } from '../results.js'
-import { type Comparison, compareCell, isAffected, withoutContainers } from './cells.js'
+import { type Comparison, compareCell, isAffected, withoutImageEvents } from './cells.js'
 import { baseline } from './columns.js'
 import type { Facts } from './observer.js'
 import { type ColumnResults, formatTimes, readRuns } from './recording.js'
@@ -32,7 +32,7 @@ export function judgeColumn(
   return column.rows
     .filter(({ needsPrograms }) => !(isSimulated && needsPrograms))
     .map(({ name: row }) => {
-      const factsOf = (run: ColumnResults): Facts => (isSimulated ? withoutContainers(run[row]) : run[row])
+      const factsOf = (run: ColumnResults): Facts => (isSimulated ? withoutImageEvents(run[row]) : run[row])
       const runs = upstream.map(factsOf)
       const result = factsOf(results.get(column.id))
       const comparison = compareCell(runs, result, endSOf(column))

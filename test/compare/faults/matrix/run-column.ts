@@ -94,7 +94,7 @@ async function runColumn(probe: Probes, column: SheetColumn): Promise<void> {
     if (!isAccepted) observer.note(rowStep.row, `the request at ${atS} s failed`)
   }
   const countContainers = async (moment: string) => {
-    const namespaces = (await plane.runningContainers()) ?? []
+    const namespaces = await plane.runningContainers()
     for (const row of new Set(namespaces))
       observer.note(row, `containers ${moment}: ${namespaces.filter(other => other === row).length}`)
   }

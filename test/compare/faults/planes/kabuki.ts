@@ -32,6 +32,9 @@ export function faultOf({ target, ...fault }: PlaneFault): Fault {
   if (fault.action === 'reboot') return { action: 'kill', targets: [target], power: true }
   if (fault.action === 'power-off') return { action: 'kill', targets: [target], power: true, stayDown: true }
   if (fault.action === 'restart') return { action: 'kill', targets: [target] }
+  // The lab kills the containers together with their runtime. The thread of the shim holds both.
+  if (fault.action === 'kill' && target.endsWith('/containers'))
+    return { ...fault, targets: [target.replace(/containers$/, 'shim')], stayDown: true }
   if (fault.action === 'kill') return { ...fault, targets: [target], stayDown: true }
   return { ...fault, targets: [target] }
 }

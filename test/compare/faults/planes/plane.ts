@@ -73,11 +73,8 @@ export interface Plane {
   readonly webImage: string
   /** The name of an image that has a shell. */
   readonly shellImage: string
-  /**
-   * Resolves to the namespace of each container that really runs, whatever the API says. It is undefined if the plane
-   * runs no programs.
-   */
-  runningContainers(): Promise<string[] | undefined>
+  /** Resolves to the namespace of each container that really runs, whatever the API says. */
+  runningContainers(): Promise<string[]>
   /** Starts a server that accepts connections and never responds, and resolves to a webhook's `clientConfig` for it. */
   startHangingServer(): Promise<object>
   /** Runs the probes, and then removes the cluster. */

@@ -110,8 +110,11 @@ export class SimulatedPlane implements Plane {
     return leader?.address.split('/')[0]
   }
 
-  async runningContainers(): Promise<undefined> {
-    return undefined
+  async runningContainers(): Promise<string[]> {
+    const { world } = this.#cluster
+    const shims = [...world.addresses()].filter(address => address.endsWith('/shim'))
+    const reports = shims.flatMap(shim => world.threadOf(shim).dispatcher?.stateOf(shim)?.list() ?? [])
+    return reports.filter(({ phase }) => phase === 'running').map(({ config }) => config.pod.namespace)
   }
 
   startHangingServer(): Promise<object> {

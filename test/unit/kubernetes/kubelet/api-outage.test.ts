@@ -1,7 +1,7 @@
 // Tests that containers restart from the kubelet's caches while the API server does not respond.
 
 import t from 'tap'
-import { Cluster, containersAddress, kubeletAddress } from './single-node-cluster.js'
+import { Cluster, containersAddress, kubeletAddress, shimAddress } from './single-node-cluster.js'
 
 const inDefault = '/api/v1/namespaces/default'
 const main = { name: 'main', image: 'registry.k8s.io/pause:3.10', imagePullPolicy: 'IfNotPresent' }
@@ -46,7 +46,7 @@ t.test('a restarted kubelet fills its caches for the pods that it adopts', async
 
 t.test('a pod keeps its volumes when its runtime dies', async t => {
   const cluster = startPod({ containers: [main], volumes })
-  t.ok(restartsWithoutApi(cluster, ({ world }) => world.killThread(containersAddress)))
+  t.ok(restartsWithoutApi(cluster, ({ world }) => world.killThread(shimAddress)))
 })
 
 t.test('an object that was not read for six minutes stays cached only if it is mounted or immutable', async t => {

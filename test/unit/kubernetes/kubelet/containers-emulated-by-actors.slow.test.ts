@@ -4,7 +4,7 @@ import t from 'tap'
 import type { Container } from '../../../../lib/kubernetes/kinds/index.js'
 import { type Flow, open } from '../../../../lib/runtime/actor/index.js'
 import { simulatedPorts } from './fake-network-and-shell.js'
-import { Cluster, containersAddress, kubeletAddress } from './single-node-cluster.js'
+import { Cluster, kubeletAddress, shimAddress } from './single-node-cluster.js'
 
 const specWith = (image: string, more: Partial<Container> = {}) => ({ containers: [{ name: 'app', image, ...more }] })
 const script = (text: string, more: Partial<Container> = {}) =>
@@ -313,7 +313,7 @@ t.test("when the containers' thread dies, containers exit with code 137 and foll
   cluster.create('web', script('sleep 1000'))
   cluster.create('once', { ...script('sleep 1000'), restartPolicy: 'Never' })
   cluster.until('ready', () => cluster.ready('web') && cluster.ready('once'))
-  cluster.world.killThread(containersAddress)
+  cluster.world.killThread(shimAddress)
   cluster.until('restarted', () => cluster.status('web')?.restartCount === 1 && cluster.ready('web'))
   t.hasStrict(cluster.status('web')?.lastState, { terminated: { exitCode: 137 } })
   cluster.until('failed', () => cluster.pod('once')?.status?.phase === 'Failed')
@@ -360,10 +360,10 @@ t.test('a container whose start timed out does not run beside its replacement', 
   const cluster = new Cluster()
   cluster.create('first', specWith('registry.k8s.io/pause:3.10'))
   cluster.until('the runtime has started', () => cluster.ready('first'))
-  cluster.world.setThreadPaused(containersAddress, true)
+  cluster.world.setThreadPaused(shimAddress, true)
   cluster.create('web', specWith('nginx:1.27'))
   cluster.until('the start fails', () => cluster.events('web').some(event => event.startsWith('Failed:')), 180_000)
-  cluster.world.setThreadPaused(containersAddress, false)
+  cluster.world.setThreadPaused(shimAddress, false)
   cluster.advance(60_000)
   t.hasStrict(cluster.status('web'), { ready: true, restartCount: 0 })
 })

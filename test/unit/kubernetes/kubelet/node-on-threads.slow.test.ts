@@ -62,7 +62,8 @@ class TestNode {
         supervisor: 'root/all',
         images: modules
       }),
-      inOwnThread('worker-1/containers', 'containers', { modules }, { onDemand: true })
+      inOwnThread('worker-1/shim', 'shim', { modules }, { onDemand: true }),
+      inOwnThread('worker-1/containers', 'containers', {}, { onDemand: true })
     ]
     await runtime.startActor('root/hand', 'hand', {})
     await runtime.startActor('root/all', 'supervisor', { children })

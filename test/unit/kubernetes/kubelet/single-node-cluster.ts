@@ -1,9 +1,12 @@
 // A test fixture that runs one node and a fake API server in the simulator.
 
 import { container } from '../../../../actors/container.js'
-import { type ContainersArgs, containers } from '../../../../actors/containers.js'
+import { containers } from '../../../../actors/containers.js'
 import { type KubeletArgs, type KubeletProtocol, kubelet } from '../../../../actors/kubelet.js'
+import { type ShimArgs, shim } from '../../../../actors/shim.js'
+import { simulatedShim } from '../../../../actors/simulated-shim.js'
 import { supervisorOf } from '../../../../actors/supervisor.js'
+import { simulatedPodDisks } from '../../../../lib/containers/runtime/index.js'
 import { storePorts } from '../../../../lib/io/simulated/index.js'
 import type { ApiRef, ApiRequest } from '../../../../lib/kubernetes/client/index.js'
 import type { ContainerStatus, Event, Pod, PodSpec } from '../../../../lib/kubernetes/kinds/index.js'
@@ -17,6 +20,7 @@ export const apiAddress = 'control-0/apiserver' as ApiRef
 export const kubeletAddress = 'worker-1/kubelet' as Ref<KubeletProtocol>
 
 export const containersAddress = 'worker-1/containers'
+export const shimAddress = 'worker-1/shim'
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
@@ -24,7 +28,7 @@ const decoder = new TextDecoder()
 export interface ClusterOptions {
   readonly seed?: number
   readonly args?: Partial<KubeletArgs>
-  readonly containers?: ContainersArgs
+  readonly containers?: ShimArgs
   readonly ports?: Readonly<Record<string, SimPortFactory>>
   /** The actor to run at `worker-1/runc`. */
   readonly runc?: AnyActor
@@ -33,6 +37,8 @@ export interface ClusterOptions {
 const actors: Readonly<Record<string, AnyActor>> = {
   kubelet: kubelet as AnyActor,
   containers: containers as AnyActor,
+  shim: shim as AnyActor,
+  'simulated-shim': simulatedShim as AnyActor,
   container: container as AnyActor
 }
 
@@ -46,19 +52,17 @@ export class Cluster {
     ports = simulatedPorts().ports,
     runc
   }: ClusterOptions = {}) {
-    this.world = new World({ seed, ports: { ...storePorts, ...ports } })
+    const isSimulated = args.runtime === 'simulated'
+    const disk = isSimulated && { 'pod-disk': simulatedPodDisks() }
+    this.world = new World({ seed, ports: { ...storePorts, ...ports, ...disk } })
+    const placement = { thread: shimAddress, ...(!isSimulated && { onDemand: true }) }
     this.world.start(apiAddress, fakeApi as AnyActor)
     this.world.run(100)
     const kubeletArgs: KubeletArgs = { node: 'worker-1', podPrefix: '127.9.2', apiservers: [apiAddress], ...args }
     const children = [
       { address: kubeletAddress, actor: 'kubelet', args: kubeletArgs, thread: kubeletAddress },
-      {
-        address: containersAddress,
-        actor: 'containers',
-        args: containersArgs,
-        thread: containersAddress,
-        onDemand: true as const
-      },
+      { address: shimAddress, actor: isSimulated ? 'simulated-shim' : 'shim', args: containersArgs, ...placement },
+      { address: containersAddress, actor: 'containers', args: {}, ...placement },
       { address: 'worker-1/runc', actor: 'runc', args: {}, thread: 'worker-1/runc', onDemand: true as const }
     ]
     this.world.start('root/worker-1', supervisorOf(name => (actors[name] ?? runc) as AnyActor) as AnyActor, {

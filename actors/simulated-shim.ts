@@ -1,0 +1,18 @@
+// The shim of a machine with simulated containers holds their table, which is in lib/containers/simulated.
+
+import { ContainerTable, type SimulatedShimProtocol } from '../lib/containers/simulated/index.js'
+import type { Actor } from '../lib/runtime/actor/index.js'
+
+export const simulatedShim: Actor<SimulatedShimProtocol, Record<never, never>, ContainerTable> = {
+  name: 'simulated-shim',
+  init: ctx => new ContainerTable(ctx),
+  on: {
+    start: (_ctx, table, config) => table.start(config),
+    list: (_ctx, table) => table.list(),
+    ping: () => undefined,
+    stop: (_ctx, table, { id }) => table.stop(id),
+    crash: (_ctx, table, { id, exitCode }) => table.crash(id, exitCode),
+    setPaused: (_ctx, table, { id, isPaused }) => table.setPaused(id, isPaused),
+    remove: (_ctx, table, { id }) => table.remove(id)
+  }
+}

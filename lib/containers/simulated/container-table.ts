@@ -1,0 +1,107 @@
+// The table of one machine's simulated containers. A container is a row, which starts, listens and exits on time,
+// whatever happens to its kubelet and its runtime. It exits by itself only if it has an exit script.
+
+import type { ContainerReport, MinimalContainerConfig } from '../../kubernetes/kubelet/index.js'
+import { type Context, delay, type Flow, type FlowHandle, machineOf } from '../../runtime/actor/index.js'
+import { type ContainerService, reportedConfig, runtimeAddress } from '../runtime/index.js'
+
+export interface SimulatedConfig extends MinimalContainerConfig {
+  /** If this is set, the container models a server, which listens after this time and takes a moment to stop. */
+  readonly listensInMs?: number | undefined
+}
+
+export interface SimulatedShimProtocol extends ContainerService<SimulatedConfig> {
+  /** Sends the container its stop signal. */
+  stop(container: { readonly id: string }): void
+  crash(container: { readonly id: string; readonly exitCode: number }): void
+}
+
+interface Row {
+  report: ContainerReport
+  isSignalled: boolean
+  /** The waits for the end of its script and of its shutdown. */
+  readonly exits: FlowHandle[]
+  /** The code with which a paused container exits once it is resumed. */
+  pendingExitCode: number | undefined
+}
+
+const shutdownMs = 200
+
+export class ContainerTable {
+  readonly #ctx: Context<unknown>
+  readonly #rows = new Map<string, Row>()
+
+  constructor(ctx: Context<unknown>) {
+    this.#ctx = ctx
+  }
+
+  list(): ContainerReport[] {
+    return [...this.#rows.values()].map(({ report }) => report)
+  }
+
+  /** Returns what a connection to the container finds. A server stops listening at its stop signal. */
+  stateOf(podUid: string | undefined, name: string): 'starting' | 'listening' | 'stopped' {
+    for (const { report, isSignalled } of this.#rows.values()) {
+      const { config, phase, listensAtMs = 0 } = report
+      if (config.pod.uid !== podUid || config.name !== name || phase !== 'running' || isSignalled) continue
+      return listensAtMs > this.#ctx.clusterMs ? 'starting' : 'listening'
+    }
+    return 'stopped'
+  }
+
+  start(config: SimulatedConfig): ContainerReport {
+    const { id, script, crashCode, listensInMs } = config
+    const atMs = this.#ctx.clusterMs
+    const report: ContainerReport = {
+      config: reportedConfig(config),
+      phase: crashCode === undefined ? 'running' : 'exited',
+      startedAtMs: atMs,
+      notes: [],
+      ...(listensInMs !== undefined && { listensAtMs: atMs + listensInMs }),
+      ...(crashCode !== undefined && { exit: { atMs, exitCode: crashCode } })
+    }
+    const row: Row = { report, isSignalled: false, exits: [], pendingExitCode: undefined }
+    this.#rows.set(id, row)
+    if (script !== undefined && crashCode === undefined)
+      row.exits.push(this.#ctx.run(this.#exitAfter(row, script.afterMs, script.exitCode)))
+    return report
+  }
+
+  stop(id: string): void {
+    const row = this.#rows.get(id)
+    if (row?.report.phase !== 'running' || row.isSignalled) return
+    row.isSignalled = true
+    if (row.report.listensAtMs === undefined) this.#exitUnlessPaused(row, 0)
+    else row.exits.push(this.#ctx.run(this.#exitAfter(row, shutdownMs, 0)))
+  }
+
+  /** Ends the container at once, even if it is paused. */
+  crash(id: string, exitCode: number): void {
+    const row = this.#rows.get(id)
+    if (row?.report.phase !== 'running') return
+    row.report = { ...row.report, phase: 'exited', exit: { atMs: this.#ctx.clusterMs, exitCode } }
+    this.#ctx.tell(runtimeAddress(machineOf(this.#ctx.self)), 'containerExited', row.report)
+  }
+
+  setPaused(id: string, isPaused: boolean): void {
+    const row = this.#rows.get(id)
+    if (row === undefined) return
+    row.report = { ...row.report, isPaused }
+    if (row.pendingExitCode !== undefined) this.#exitUnlessPaused(row, row.pendingExitCode)
+  }
+
+  remove(id: string): void {
+    for (const exit of this.#rows.get(id)?.exits ?? []) exit.cancel()
+    this.#rows.delete(id)
+  }
+
+  *#exitAfter(row: Row, afterMs: number, exitCode: number): Flow<void> {
+    yield* delay(afterMs)
+    this.#exitUnlessPaused(row, exitCode)
+  }
+
+  #exitUnlessPaused(row: Row, exitCode: number): void {
+    if (row.report.isPaused === true) row.pendingExitCode ??= exitCode
+    else this.crash(row.report.config.id, exitCode)
+  }
+}
