@@ -300,7 +300,8 @@ t.test('an autoscaler that scales against its metric names its stabilization win
     metadata: { name: 'web' },
     spec: { scaleTargetRef, maxReplicas: 6, targetCPUUtilizationPercentage: 50 }
   })
-  cluster.wait(60)
+  // The scaling falls between two of the autoscaler's checks, so that the next one finds two pods.
+  cluster.wait(65)
   cluster.patch(`${apps}/deployments/web`, { spec: { replicas: 2 } }, 30)
   t.equal(
     cluster.steps('deployment/web').at(-1),
