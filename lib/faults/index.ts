@@ -63,6 +63,7 @@ export {
   type PodInfo,
   podInfoOf,
   type RuntimeName,
+  roleOf,
   runtimeNames,
   type TopologyQuery
 } from './targets/topology.js'

@@ -25,6 +25,10 @@ export interface NodeRuntimesOptions extends Pick<KubeletOptions, 'runtime' | 't
   readonly unknownImages?: 'refuse' | 'simulate'
   /** Whether `images` are mocks, in pods that are otherwise simulated. */
   readonly runsMocks?: boolean
+  /** Whether the simulated runtime starts only when a pod needs it, as the others always do. */
+  readonly hasRuntimeOnDemand?: boolean
+  /** The supervisor sets this at each restart of the kubelet. */
+  readonly restarts?: number
   /** The supervisor sets this at the kubelet's first start after the whole machine was down. */
   readonly boot?: 'restarted' | 'replaced'
 }
@@ -63,9 +67,14 @@ export function createNodeRuntimes(
     onUnresponsive: () => listener.actorFailed({ address: actor, shim, runtime: runtime() })
   })
   const [runtime, shim] = [runtimeAddress(machine), shimAddress(machine)]
+  const ensureStarted = (): void => {
+    startActor(shim)
+    startActor(runtime)
+  }
   if (options.runtime === 'simulated') {
     const simulated: ContainerRuntime = new SimulatedRuntime(ctx, {
       ...actorOptions(runtime, shim, () => simulated),
+      ...(options.hasRuntimeOnDemand && { ensureStarted, isUnused: options.restarts === undefined }),
       startDelayMs,
       listenAfterMs,
       boot,
@@ -84,10 +93,7 @@ export function createNodeRuntimes(
   }
   const standIn: ContainerRuntime = new StandInRuntime(ctx, {
     ...actorOptions(runtime, shim, () => standIn),
-    ensureStarted() {
-      startActor(shim)
-      startActor(runtime)
-    },
+    ensureStarted,
     pull: runsMocks ? pullMock : pull,
     runsMocks
   })

@@ -23,6 +23,8 @@ export interface ActorRuntimeOptions {
   readonly shim: Ref<ContainerService & VolumeService>
   /** Requests that both actors be started. This is absent if they start with their machine. */
   readonly ensureStarted?: () => void
+  /** If this is true, no earlier kubelet can have started them, which saves asking. */
+  readonly isUnused?: boolean
   /** Called when a successful reply shows that the runtime's actor is running. */
   readonly onRunning: () => void
   /** Called when the runtime's actor is needed, but does not reply or does not start. */
@@ -48,9 +50,10 @@ export abstract class ActorRuntime<Config extends MinimalContainerConfig = Conta
   }
 
   *recover(): Flow<boolean> {
-    const { ensureStarted, onRunning, onUnresponsive, shim } = this.#options
+    const { ensureStarted, isUnused, onRunning, onUnresponsive, shim } = this.#options
     const found = yield* ask(this.#ctx.port(podDiskPort), queryTimeoutMs, 'list')
     for (const { uid, runs } of found.ok ? found.value : []) this.#runsOnDisk.set(uid, runs)
+    if (isUnused === true) return true
     const health = yield* this.relist()
     if (health === 'dead' && ensureStarted !== undefined) {
       // The runtime may never have been needed. Without a shim, there are no containers to wait for.

@@ -45,17 +45,7 @@ const watchEffects = ['hold', 'end', 'reset', 'silence', 'expire'] as const
 const writeVerbs = ['create', 'update', 'patch', 'delete', 'deletecollection']
 const verbs = ['get', 'list', 'watch', ...writeVerbs]
 /** Components with these roles send no requests to the API. */
-const nonClientRoles = [
-  'store',
-  'etcd',
-  'etcd-storage',
-  'apiserver',
-  'containers',
-  'shim',
-  'simulated-shim',
-  'container',
-  'runc'
-]
+const nonClientRoles = ['store', 'etcd', 'etcd-storage', 'apiserver', 'containers', 'shim', 'container', 'runc']
 
 /**
  * The effects for random faults. 409 and 403 are omitted, because the checker would report a 409 as a violation and

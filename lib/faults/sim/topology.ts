@@ -3,7 +3,7 @@
 import { type Leadership, leaderFlagsOf, leadershipOf } from '../../kubernetes/health/index.js'
 import { type ActorFacts, type ActorMetrics, machineOf } from '../../runtime/actor/index.js'
 import type { World } from '../../runtime/sim/index.js'
-import { type ComponentInfo, isFaultTarget, type MachineInfo } from '../index.js'
+import { type ComponentInfo, isFaultTarget, type MachineInfo, roleOf } from '../index.js'
 import type { PlannedMachine, SimulatedClusterSpec } from './cluster-spec.js'
 
 const managerRole = 'controller-manager'
@@ -38,7 +38,8 @@ export function componentsOf(
   }
   const leaderships = new Map(electedRoles.map(role => [role, leadershipOfRole(role)]))
   return children.flatMap(child => {
-    const { address, actor: role, thread } = child
+    const { address, thread } = child
+    const role = roleOf(child.actor)
     const { role: standing, down = '' } = factsOf(address)
     const leadership = leaderships.get(role)
     const leaderFlags = leadership && leaderFlagsOf(leadership, address)

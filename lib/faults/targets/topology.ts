@@ -157,3 +157,6 @@ export function podInfoOf(pod: unknown): PodInfo {
     ...(spec.hostNetwork === true && { hostNetwork: true })
   }
 }
+
+/** A shim has the same role whatever containers it holds. */
+export const roleOf = (actor: string): string => (actor === 'simulated-shim' ? 'shim' : actor)

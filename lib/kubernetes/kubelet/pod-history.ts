@@ -154,7 +154,7 @@ export class PodHistory {
     const { ctx, runtime } = this.#host
     const address = `${machineOf(ctx.self)}/${runtime.capabilities.namespaces ? 'runc' : 'shim'}`
     const withinMs = ctx.clusterMs - startedAtMs + startTimeErrorMs
-    const reason = 'the container runtime or the machine had stopped'
+    const reason = `${runtime.capabilities.namespaces ? 'the container runtime' : 'its shim'} or the machine had stopped`
     this.decide(`found the container ${name} of {} gone`, {
       reason,
       causes: [{ type: 'exit', address, withinMs }, ...otherCauses]

@@ -84,6 +84,7 @@ const leaseRenewMsMax = 10_000
  * collector's young generation.
  */
 const leaseRenewalGroupMax = 100
+const eagerRuntimesMax = 32
 const monitorPeriodMsMax = 5_000
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
 const etcdStorage = (index: number, { member }: ClusterEnvironment): string =>
@@ -96,7 +97,10 @@ const inOwnThread = (address: string, actor: string, args: unknown): ChildSpec =
   args,
   thread: address
 })
-/** A candidate in an election needs a new identity at each restart, and an API server warms up. */
+/**
+ * A candidate in an election needs a new identity at each restart, an API server warms up, and a kubelet
+ * looks for its containers.
+ */
 const countingRestarts = (address: string, actor: string, args: unknown): ChildSpec => ({
   ...inOwnThread(address, actor, args),
   countsRestarts: true
@@ -373,10 +377,13 @@ function workerActors(config: ClusterConfig, environment: ClusterEnvironment, in
   const machine = workerMachineName(index, environment.member)
   const threadGroup = threadGroupOf(config, environment, index)
   const kubelet = withSharedThread(
-    inOwnThread(`${machine}/kubelet`, 'kubelet', kubeletArgs(config, environment, index)),
+    countingRestarts(`${machine}/kubelet`, 'kubelet', kubeletArgs(config, environment, index)),
     threadGroup
   )
-  const runtimes = runtimeActors(config, environment, machine)
+  const isOnDemand = hasRuntimeOnDemand(config, environment, index)
+  const runtimes = runtimeActors(config, environment, machine).map(child =>
+    isOnDemand ? { ...child, onDemand: true as const } : child
+  )
   if (!hasPodNetwork(config, environment)) return [kubelet, ...runtimes]
   const kubeProxy = withSharedThread(
     inOwnThread(`${machine}/kube-proxy`, 'kube-proxy', kubeProxyArgs(config, environment, index)),
@@ -393,8 +400,13 @@ function runtimeActors(config: ClusterConfig, environment: ClusterEnvironment, m
   const runtime = { address: `${machine}/containers`, actor: 'containers', args: {}, thread }
   if (isSimulated) return [{ address, actor: 'simulated-shim', args: {}, thread }, runtime]
   const runc = config.runtime === 'runc' ? [inOwnThread(`${machine}/runc`, 'runc', {})] : []
-  return [inOwnThread(address, 'shim', shimArgs(config)), runtime, ...runc].map(child => ({ ...child, onDemand: true }))
+  return [inOwnThread(address, 'shim', shimArgs(config)), runtime, ...runc]
 }
+
+/** Starting the runtimes of a thousand simulated nodes would add a third to the start of their cluster. */
+const hasRuntimeOnDemand = (config: ClusterConfig, environment: ClusterEnvironment, index: number): boolean =>
+  config.runtime !== 'simulated' ||
+  (index >= eagerRuntimesMax && threadGroupOf(config, environment, index) !== undefined)
 
 const shimArgs = ({ images }: ClusterConfig) => ({ modules: images, dns: dnsStart })
 
@@ -418,6 +430,7 @@ function kubeletArgs(config: ClusterConfig, environment: ClusterEnvironment, ind
     ...(config.runtime === 'runc' && { nodeDns: dnsAddress(environment, config.serviceCidr) }),
     apiservers: apiserversOf(config, environment),
     runtime: config.runtime,
+    hasRuntimeOnDemand: hasRuntimeOnDemand(config, environment, index),
     ...(environment.runc !== undefined && { runc: environment.runc }),
     ...(environment.mounts !== undefined && { mounts: environment.mounts }),
     ...(config.podDelayMs > 0 && { podDelayMs: config.podDelayMs }),

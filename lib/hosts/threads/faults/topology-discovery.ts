@@ -11,6 +11,7 @@ import {
   type PodInfo,
   podInfoOf,
   type RuntimeName,
+  roleOf,
   type TopologyQuery
 } from '../../../faults/index.js'
 import type { ComponentFaults, Targets } from '../../../faults/threads/index.js'
@@ -161,7 +162,7 @@ export class TopologyDiscovery {
       const { address, actor, parent } = component
       const part = {
         ...this.#targets.placeOf(component),
-        role: actor.split(':')[0] as string,
+        role: roleOf(actor.split(':')[0] as string),
         state: this.#states.stateOf(address)
       }
       const leadership = leaderships.get(actor === 'controller' ? managerActor : actor)

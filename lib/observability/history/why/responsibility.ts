@@ -11,6 +11,8 @@ export interface Need {
   readonly component?: string
   /** A sentence with `{}` for the object. Without it, the need is only mentioned if its component cannot work. */
   readonly text?: string
+  /** The need is left out if this other component cannot work either. */
+  readonly unless?: string
 }
 
 const controllers = new Map([
@@ -60,7 +62,10 @@ function deletionNeeds(groupKind: string, { node, grace, finalizers }: ObjectSta
   if (groupKind === 'Namespace')
     needs.push({ component: 'namespace-controller', text: '{} stays Terminating until it is empty.' })
   if (node !== undefined && grace !== undefined)
-    needs.push({ component: `${node}/kubelet`, text: `{} stays Terminating until ${node}'s kubelet confirms.` })
+    needs.push(
+      { component: `${node}/kubelet`, text: `{} stays Terminating until ${node}'s kubelet confirms.` },
+      ...runtimeNeeds(node)
+    )
   for (const finalizer of finalizers?.split(',') ?? []) {
     const component = finalizerControllers.get(finalizer)
     const text = `{} stays Terminating until its finalizer ${finalizer} is removed.`
@@ -81,11 +86,15 @@ function podNeeds({ node, gates, scheduler, phase, Ready }: ObjectState, nodeSta
       { component: 'scheduler', text: `{} stays Pending until ${scheduler ?? 'the scheduler'} assigns it to a node.` }
     ]
   if (nodeState !== undefined && nodeState.Ready !== 'True')
-    return [{ component: `${node}/kubelet` }, { component: 'node-lifecycle-controller' }]
+    return [{ component: `${node}/kubelet` }, ...runtimeNeeds(node), { component: 'node-lifecycle-controller' }]
   return [
     {
       component: `${node}/kubelet`,
       ...(Ready !== 'True' && { text: `{} is not ready until ${node}'s kubelet reports that it is.` })
-    }
+    },
+    ...runtimeNeeds(node)
   ]
 }
+
+const runtimeNeeds = (node: string): Need[] =>
+  ['containers', 'runc'].map(runtime => ({ component: `${node}/${runtime}`, unless: `${node}/kubelet` }))

@@ -49,7 +49,8 @@ function waitingOf(view: ClusterView, object: string, subject: string): { found:
     ({ entry }) => findObstacle(view, entry.holder, undefined) === undefined
   )
   const blocked = new Set<string>()
-  for (const { component, text } of state === undefined ? [] : needsOf(object, state, nodeState)) {
+  for (const { component, text, unless } of state === undefined ? [] : needsOf(object, state, nodeState)) {
+    if (unless !== undefined && blocked.has(unless)) continue
     const obstacle = component === undefined ? undefined : findObstacle(view, component, lastRequestOf(view, last))
     if (obstacle !== undefined) blocked.add(component ?? '')
     const isHeld = obstacle === undefined && holds.some(({ entry }) => entry.holder === component)

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import type { Lease, Node } from '../../../../lib/kubernetes/kinds/index.js'
-import { Cluster, kubeletAddress } from './single-node-cluster.js'
+import { Cluster, kubeletAddress, shimAddress } from './single-node-cluster.js'
 
 const simulated = (more = {}) => new Cluster({ args: { runtime: 'simulated' as const, ...more } })
 const web = { containers: [{ name: 'web', image: 'nginx:1.27', imagePullPolicy: 'IfNotPresent' }] }
@@ -165,4 +165,16 @@ t.test('a kubelet that missed lease renewals marks its node Ready soon after it 
   t.equal(status(), 'Unknown')
   world.machine('worker-1').threads.get(kubeletAddress)?.resume()
   cluster.until('Ready', () => status() === 'True', 3_000)
+})
+
+t.test('a runtime on demand starts with the first pod, and a restarted kubelet finds its containers', async t => {
+  const cluster = simulated({ hasRuntimeOnDemand: true })
+  cluster.advance(60_000)
+  t.notOk(cluster.world.isRunning(shimAddress))
+  cluster.create('web', web)
+  cluster.until('ready', () => cluster.ready('web'))
+  const before = cluster.status('web')
+  cluster.world.killThread(kubeletAddress)
+  cluster.advance(10_000)
+  t.strictSame(cluster.status('web'), before)
 })

@@ -55,12 +55,12 @@ export class Cluster {
     const isSimulated = args.runtime === 'simulated'
     const disk = isSimulated && { 'pod-disk': simulatedPodDisks() }
     this.world = new World({ seed, ports: { ...storePorts, ...ports, ...disk } })
-    const placement = { thread: shimAddress, ...(!isSimulated && { onDemand: true }) }
+    const placement = { thread: shimAddress, ...((!isSimulated || args.hasRuntimeOnDemand) && { onDemand: true }) }
     this.world.start(apiAddress, fakeApi as AnyActor)
     this.world.run(100)
     const kubeletArgs: KubeletArgs = { node: 'worker-1', podPrefix: '127.9.2', apiservers: [apiAddress], ...args }
     const children = [
-      { address: kubeletAddress, actor: 'kubelet', args: kubeletArgs, thread: kubeletAddress },
+      { address: kubeletAddress, actor: 'kubelet', args: kubeletArgs, thread: kubeletAddress, countsRestarts: true },
       { address: shimAddress, actor: isSimulated ? 'simulated-shim' : 'shim', args: containersArgs, ...placement },
       { address: containersAddress, actor: 'containers', args: {}, ...placement },
       { address: 'worker-1/runc', actor: 'runc', args: {}, thread: 'worker-1/runc', onDemand: true as const }

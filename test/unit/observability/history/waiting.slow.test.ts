@@ -242,3 +242,15 @@ t.test('a DaemonSet waits for its updated pod, and for a missing ServiceAccount'
     'daemonset-controller waits until pod agent-* is ready, before it updates more pods of the DaemonSet.'
   ])
 })
+
+t.test("a pod waits for its node's runtime, which is not named if the whole node is paused", async t => {
+  const cluster = new WorkloadCluster()
+  const runtimeWaits = () => cluster.waits('pod/web').filter(text => text.includes('containers'))
+  cluster.inject('pause', 'worker-1/containers')
+  cluster.wait(3)
+  cluster.createPod('web', { nodeName: 'worker-1' })
+  cluster.wait(3)
+  t.strictSame(runtimeWaits(), ['worker-1/containers is paused.'])
+  cluster.inject('pause', 'worker-1')
+  t.strictSame(runtimeWaits(), [])
+})
