@@ -11,6 +11,7 @@ interface Requirement {
   readonly isMet: boolean
 }
 
+const nodeActors = ['kubelet', 'kube-proxy', 'containers', 'shim', 'simulated-shim', 'runc']
 const listedNodesMax = 10 // With more nodes, progress is reported as a count, in this many steps.
 
 export class ClusterReadiness {
@@ -27,7 +28,7 @@ export class ClusterReadiness {
     const children = machines.flatMap(machine => machine.children)
     this.#factsOf = factsOf
     this.#stores = stores
-    this.#controlPlane = children.filter(({ actor }) => actor !== 'kubelet')
+    this.#controlPlane = children.filter(({ actor }) => !nodeActors.includes(actor))
     this.#kubelets = children.filter(({ actor }) => actor === 'kubelet').map(({ address }) => address)
     this.#unreadyKubelets = new Set(this.#kubelets.filter(address => !this.#isReady(address)))
   }
