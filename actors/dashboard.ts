@@ -61,7 +61,7 @@ const listenTimeoutMs = 5_000
 const controlTimeoutMs = 5_000
 const pollIntervalMs = 50
 /** The dashboard has to show a fault while it lasts, so it soon gives up a silent member of the store. */
-const storeTiming = { resendAfterMs: 1_000, keepaliveMs: 0, keepaliveTimeoutMs: 1_000 }
+const storeTiming = { resendAfterMs: 1_000 }
 const address = '127.0.0.1'
 
 export const dashboard: Actor<DashboardProtocol, DashboardArgs, DashboardState, 'look'> = {
@@ -82,7 +82,7 @@ export const dashboard: Actor<DashboardProtocol, DashboardArgs, DashboardState, 
       ctx,
       args,
       recorder,
-      new ApiClient(ctx, { apiservers, fieldManager: 'kabuki-page' })
+      new ApiClient(ctx, { apiservers, failsOver: true, fieldManager: 'kabuki-page' })
     )
     const state: DashboardState = { recorder, server, listenAddress: undefined, pendingReplies: [] }
     recorder.poll()

@@ -87,7 +87,12 @@ export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
   keepsRealTime: true,
   ports: [socketsPort, clientSocketsPort],
   init(ctx, args) {
-    const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kabuki-probe', skipsBackOff: true })
+    const client = new ApiClient(ctx, {
+      apiservers: args.apiservers,
+      fieldManager: 'kabuki-probe',
+      failsOver: true,
+      skipsBackOff: true
+    })
     const informers = {
       services: new Informer<Service>(ctx, client, { resource: resources.services }),
       slices: new Informer<EndpointSlice>(ctx, client, {

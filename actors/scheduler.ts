@@ -73,8 +73,7 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
       fieldManager: 'kube-scheduler',
       startsFromCache,
       timing: { ...rateLimitDefault, ...args.client, ...configuredLimit },
-      throttling: { requests: new Holds(ctx, 'scheduler', 'requests') },
-      keepsConnection: true
+      throttling: { requests: new Holds(ctx, 'scheduler', 'requests') }
     })
     const hasExtenders = (pod: PodInfo): boolean => extenders.some(extender => extender.isInterested(pod))
     const core = new Scheduler({ random: ctx.random, profiles, backOff, hasExtenders, gates: gatesOf(args.gates) })

@@ -23,10 +23,22 @@ for (const action of ['kill', 'pause', 'partition'])
       const pods = () => JSON.parse(cluster.send('GET', `${inDefault}/pods`, undefined, apiserver).text).items ?? []
       cluster.wait(5)
       const startedMs = cluster.world.nowMs
-      if (action === 'partition') cluster.inject(action, [machine, others.join()])
-      else cluster.inject(action, machine, action === 'kill' ? { stayDown: true } : {})
+      cluster.inject(action, machine, action === 'kill' ? { stayDown: true } : {})
       cluster.until('the ReplicaSet exists', () => [201, 409].includes(create().status))
       cluster.until('two pods are ready', () => pods().filter(pod => conditionOf(pod, 'Ready') === 'True').length >= 2)
       const seconds = (cluster.world.nowMs - startedMs) / 1000
       t.ok(seconds <= 60, `${seconds} s`)
     })
+
+for (const [timing, status] of [
+  ['kubernetes', 'Unknown'],
+  ['quick', 'True']
+] as const)
+  t.test(`with ${timing} timing, Ready is ${status} for a node whose API server has lost the store`, async t => {
+    const cluster = new Cluster({ nodes: 1, apiservers: 3, controllerManagers: 3, timing })
+    cluster.wait(5)
+    cluster.inject('partition', ['control-0', 'control-1,control-2'])
+    cluster.wait(150)
+    const node = JSON.parse(cluster.send('GET', '/api/v1/nodes/worker-1', undefined, 'control-1/apiserver').text)
+    t.equal(conditionOf(node, 'Ready'), status)
+  })

@@ -57,7 +57,9 @@ t.test('a pod that kept running on a silent node becomes ready with its old tran
   t.strictSame(readyOf(), before)
 })
 
-t.test('a kubelet renews its Lease within its back-off of 7 s, whenever a partition heals', async t => {
+// At worst, the link heals after an attempt's last retransmission at 6.2 s. It times out at 10 s, and a back-off of 7 s
+// follows.
+t.test('a kubelet renews its Lease within 11 s, whenever a partition heals', async t => {
   const cluster = new Cluster(small)
   const lease = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/worker-1'
   const versionOf = () => cluster.get(lease).metadata.resourceVersion
@@ -66,7 +68,7 @@ t.test('a kubelet renews its Lease within its back-off of 7 s, whenever a partit
     cluster.wait(seconds)
     const before = versionOf()
     cluster.inject('heal', [], { all: true })
-    t.ok(cluster.until('the Lease is renewed', () => versionOf() !== before) <= 8.5, `after ${seconds} s`)
+    t.ok(cluster.until('the Lease is renewed', () => versionOf() !== before) <= 11.5, `after ${seconds} s`)
   }
 })
 

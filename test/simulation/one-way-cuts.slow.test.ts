@@ -1,14 +1,7 @@
 // Tests that the components' connections stall if either direction of a link drops everything, as TCP does.
 
 import t from 'tap'
-import { stalledLinksOf } from '../../lib/runtime/actor/index.js'
 import { Cluster } from './simulated-cluster.js'
-
-t.test('a link stalls if only the opposite link drops everything', async t => {
-  t.strictSame(stalledLinksOf({ 'a>b': { cut: true }, 'a>c': { loss: 1 } }), ['b>a', 'c>a'])
-  t.strictSame(stalledLinksOf({ 'a>b': { cut: true }, 'b>a': { loss: 1 } }), [])
-  t.strictSame(stalledLinksOf({ 'a>b': { loss: 0.9, delayMs: 5 } }), [])
-})
 
 for (const [action, options] of [
   ['cut', {}],

@@ -9,5 +9,6 @@ export const topLevelSpecOf = (addresses: readonly string[]) => ({
     hasDisk: true,
     children: [{ address, actor: 'actor', args: undefined, thread: address }]
   })),
-  controllersOf: () => ({ ok: true })
+  controllersOf: () => ({ ok: true }),
+  sendsDatagrams: true as const
 })

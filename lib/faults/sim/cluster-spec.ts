@@ -16,7 +16,7 @@ export interface SimulatedClusterSpec {
     readonly ok: boolean
     readonly selected?: readonly { readonly name: string }[]
   }
-  /** If set, a message needs only its own direction of a link. By default it stands for TCP, which needs both. */
+  /** If set, faults can lose, duplicate and reorder messages. By default, they travel over connections. */
   readonly sendsDatagrams?: true
   /** The restart policy of the supervisors. */
   readonly policy?: Partial<RestartPolicy>

@@ -1,14 +1,8 @@
 // The fault host for the simulator. It carries out the injector's requests, and ends faults in virtual time.
 
 import { type ApiClient, resources } from '../../kubernetes/client/index.js'
-import { ask, type Flow, machineOf, type Ref, sleep, stalledLinksOf } from '../../runtime/actor/index.js'
-import {
-  type ClientContext,
-  rootMachine,
-  type SimClient,
-  setLinkConditions,
-  type World
-} from '../../runtime/sim/index.js'
+import { ask, type Flow, machineOf, type Ref, sleep } from '../../runtime/actor/index.js'
+import { type ClientContext, rootMachine, type SimClient, type World } from '../../runtime/sim/index.js'
 import { unreachable } from '../../runtime/std/index.js'
 import type { FaultEntry } from '../../runtime/trace/index.js'
 import {
@@ -171,8 +165,7 @@ export class SimulatedHost implements FaultHost {
     for (const machine of before.gone.filter(name => !conditions.gone.includes(name)))
       for (const child of this.#childrenOf(machine)) client.tell(supervisorOf(machine), 'add', child)
     this.#components.applyConditions(conditions)
-    const stalled = spec.sendsDatagrams === true || isNemesis === true ? [] : stalledLinksOf(conditions.links)
-    setLinkConditions(world, conditions.links, stalled)
+    world.network.setConditions(conditions.links, spec.sendsDatagrams === true ? 'datagrams' : 'connections')
     world.setClocks(conditions.clocks)
     for (const steps of this.#kubelets.applyConditions(conditions)) runSteps(steps, () => {})
     const hasMember = (machine: string): boolean =>

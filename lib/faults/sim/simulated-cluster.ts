@@ -102,7 +102,8 @@ export class SimulatedCluster {
     this.network = sockets.network
     this.#observer = observer
     this.#client = world.newClient(clientAddress)
-    this.#apiOf = ctx => new ApiClient(ctx, { apiservers, fieldManager: 'kabuki', timeoutMs: apiTimeoutMs })
+    this.#apiOf = ctx =>
+      new ApiClient(ctx, { apiservers, failsOver: true, fieldManager: 'kabuki', timeoutMs: apiTimeoutMs })
     this.advancedTime = new AdvancedTime(world)
     this.#host = new SimulatedHost({
       world,

@@ -135,7 +135,7 @@ export class ThreadsHost implements FaultHost {
   protected appliers(): ConditionAppliers {
     const runtime = this.#runtime
     return {
-      links: links => runtime.setFaults(networkFaultsOf(links)),
+      links: links => runtime.setFaults(networkFaultsOf(links, 'datagrams')),
       clocks: clocks => runtime.setClocks(clocks),
       disks: disks => setDiskConditions(runtime, disks)
     }

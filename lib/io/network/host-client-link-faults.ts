@@ -7,11 +7,11 @@
 import { subscribe } from 'node:diagnostics_channel'
 import type * as net from 'node:net'
 import { isMainThread } from 'node:worker_threads'
-import { type LinkCondition, outside } from '../../runtime/actor/index.js'
+import { dropsAllTraffic, type LinkCondition, outside } from '../../runtime/actor/index.js'
 import { type FaultBypass, isGateway, type SocketAddress } from '../sockets/index.js'
 import { type AddressTable, loopback, type SocketEnds } from './address-table.js'
 import { bypassName } from './link-fault-lookup.js'
-import { applyFaultsToAccepted, dropsAllTraffic, type RouteConditions } from './link-faults.js'
+import { applyFaultsToAccepted, type RouteConditions } from './link-faults.js'
 import type { Network } from './network.js'
 
 /** Whether the host can connect to a pod at this address. */

@@ -30,7 +30,7 @@ export {
   stoppedNodesName,
   trafficName
 } from './link-fault-lookup.js'
-export { applyFaultsToDatagram, applyFaultsToOutgoing, dropsAllTraffic, type RouteConditions } from './link-faults.js'
+export { applyFaultsToDatagram, applyFaultsToOutgoing, type RouteConditions } from './link-faults.js'
 export { Listeners, registerListener, resetLimits, trackConnections, unregisterListener } from './listeners.js'
 export {
   type ApplyFaults,

@@ -3,14 +3,21 @@
 // The address of a Service or an Ingress is not an end of any link. Its proxy applies the faults between the client and
 // the endpoint.
 
-import { addConditions, conditionBetween, type LinkEnd, outside, worstCondition } from '../../runtime/actor/index.js'
+import {
+  addConditions,
+  conditionBetween,
+  dropsAllTraffic,
+  type LinkEnd,
+  outside,
+  worstCondition
+} from '../../runtime/actor/index.js'
 import { joinHostPort, parseIp } from '../../runtime/std/index.js'
 import { linkConditionsOf, noFaults, type PortServices } from '../../runtime/threads/index.js'
 import { type Destination, isGateway, noPodTraffic, type PodTraffic } from '../sockets/index.js'
 import type { AddressTable } from './address-table.js'
 import { findExternalMachine } from './external-machines-with-link-faults.js'
 import { isInClaimableRange, isLocalhost } from './host-addresses.js'
-import { dropsAllTraffic, type RouteConditions } from './link-faults.js'
+import type { RouteConditions } from './link-faults.js'
 
 /** The name under which the `PodTraffic` is published. */
 export const trafficName = 'pod traffic'

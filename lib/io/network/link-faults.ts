@@ -5,7 +5,12 @@
 // Bytes arrive complete and in order, or the connection ends.
 
 import type * as net from 'node:net'
-import { type LinkCondition, randomDeliveries, randomLinkDelayMs } from '../../runtime/actor/index.js'
+import {
+  dropsAllTraffic,
+  type LinkCondition,
+  randomDeliveries,
+  randomSegmentDelayMs
+} from '../../runtime/actor/index.js'
 import { DelayQueue, type PortServices } from '../../runtime/threads/index.js'
 
 /** The conditions of the link from the connecting side to its peer, and of the link back. */
@@ -20,15 +25,13 @@ const windowBytes = 1 << 20
 const chunkBytesMin = 64
 /** Without acknowledgements, TCP sends at most ten segments (RFC 6928). */
 const unacknowledgedBytesMax = 14_600
-/** As in Linux, the retransmission timeout starts at 200 ms and doubles up to two minutes. */
-const retransmitMs = { min: 200, max: 120_000 }
 /** The limit on delayed datagrams per thread. Further datagrams are dropped. */
 const datagramsMax = 1 << 14
 
 const healthyRoute: RouteConditions = { out: {}, back: {} }
 let delayedDatagrams = 0
 
-export const dropsAllTraffic = ({ cut, loss }: LinkCondition): boolean => cut === true || loss === 1
+const segmentDelayMs = (link: LinkCondition): number => randomSegmentDelayMs(link, Math.random)
 
 /**
  * Calls `deliver` when the datagram has crossed the link. It is never called for a lost datagram, and twice for a
@@ -93,14 +96,6 @@ export function applyFaultsToAccepted(
   }
   onFaultsChanged()
   socket.once('close', services.onFaults(onFaultsChanged))
-}
-
-/** Returns a random delay for one TCP segment, including retransmissions. */
-function segmentDelayMs(link: LinkCondition): number {
-  let delayMs = randomLinkDelayMs(link, Math.random)
-  for (let waitMs = retransmitMs.min; waitMs < retransmitMs.max && Math.random() < (link.loss ?? 0); waitMs *= 2)
-    delayMs += waitMs
-  return delayMs
 }
 
 /** Intercepts the socket's reads and writes. Returns a function that updates the link conditions. */

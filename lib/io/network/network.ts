@@ -7,7 +7,7 @@
 
 import type * as dgram from 'node:dgram'
 import * as net from 'node:net'
-import { isRejecting, Rejection } from '../../runtime/actor/index.js'
+import { dropsAllTraffic, isRejecting, Rejection } from '../../runtime/actor/index.js'
 import { hasWildcardListener } from '../../runtime/platform/index.js'
 import { formatIp, joinHostPort, parseIp } from '../../runtime/std/index.js'
 import type { PortServices } from '../../runtime/threads/index.js'
@@ -29,7 +29,7 @@ import { isHostAddress, isInClaimableRange, isLocalhost } from './host-addresses
 import { applyFaultsToHostClient, isLoopbackPod, watchHostClients } from './host-client-link-faults.js'
 import { connectToHost, hasOwnNetwork } from './host-relay.js'
 import { Routes } from './link-fault-lookup.js'
-import { applyFaultsToAccepted, applyFaultsToOutgoing, dropsAllTraffic, type RouteConditions } from './link-faults.js'
+import { applyFaultsToAccepted, applyFaultsToOutgoing, type RouteConditions } from './link-faults.js'
 
 /** Timeout for a dial. Waiting longer is pointless on loopback, except for a partition. */
 export const connectTimeoutMs = 5000

@@ -6,8 +6,6 @@
 
 import { httpPort } from '../../io/http/index.js'
 import { ask, type Flow, type Rejection, reject, sleep } from '../../runtime/actor/index.js'
-import type { ApiRequest } from '../client/index.js'
-import { pingPath } from '../names/index.js'
 import type { ServerContext } from './context/actor-protocol.js'
 
 /** Upstream gives up on the Endpoints after two intervals of its reconciler. */
@@ -34,12 +32,9 @@ export class GracefulShutdown {
     return this.#phase !== 'serving'
   }
 
-  /**
-   * Returns the equivalent of a refused connection. A ping passes, because it stands for one on a connection that is
-   * open.
-   */
-  rejectionOf({ path }: ApiRequest): Rejection | undefined {
-    if (this.#phase !== 'draining' || path === pingPath) return undefined
+  /** Returns the equivalent of a refused connection. */
+  get rejection(): Rejection | undefined {
+    if (this.#phase !== 'draining') return undefined
     return reject('unreachable', `${this.#ctx.self} is shutting down`)
   }
 

@@ -317,7 +317,7 @@ export class ApiServer {
     by: 'message' | 'loopback' = 'message'
   ): Flow<ApiResponse | Rejection> {
     const { shutdown } = this.components
-    const refusal = by === 'message' ? shutdown.rejectionOf(request) : undefined
+    const refusal = by === 'message' ? shutdown.rejection : undefined
     if (refusal !== undefined) return refusal
     const incoming = requestFromMessage(from, request, Math.min(requestTimeoutMs, remainingMs))
     shutdown.openMessages++
@@ -334,7 +334,7 @@ export class ApiServer {
 
   *watch(turn: WatchHandlerContext, from: string, request: ApiRequest): Flow<void | Rejection> {
     const { shutdown } = this.components
-    const refusal = shutdown.rejectionOf(request)
+    const refusal = shutdown.rejection
     if (refusal !== undefined) return refusal
     const incoming = requestFromMessage(from, request, requestTimeoutMs)
     shutdown.openMessages++

@@ -1,22 +1,22 @@
 // What the two recorders of Events share: references, names and retries.
 
-import type { Flow } from '../../runtime/actor/index.js'
+import { type Flow, sleepBeforeRetry } from '../../runtime/actor/index.js'
 import { crc32c } from '../../runtime/std/index.js'
 import type { ApiObject, ObjectReference } from '../object/index.js'
 import type { ClientContext } from './api-client.js'
 import type { ApiResult } from './result.js'
 
-// client-go makes 12 attempts, 10 s apart. Here the client's own attempts to reconnect take up that time.
+// These are client-go's values.
 const sendAttemptsMax = 12
-const sendMsMax = 110_000
+const sendRetryMs = 10_000
 
 /** Repeating a write is safe, because a creation has a fixed name and a patch has an absolute count. */
 export function* sendEvent<V>(ctx: ClientContext, write: () => Flow<ApiResult<V>>): Flow<ApiResult<V>> {
-  const deadlineMs = ctx.nowMs + sendMsMax
   for (let attempts = 1; ; attempts++) {
     const result = yield* write()
     const hasResponded = result.ok || result.error.code !== 0
-    if (hasResponded || attempts >= sendAttemptsMax || ctx.nowMs >= deadlineMs) return result
+    if (hasResponded || attempts >= sendAttemptsMax) return result
+    yield* sleepBeforeRetry(attempts === 1 ? sendRetryMs * ctx.random() : sendRetryMs)
   }
 }
 

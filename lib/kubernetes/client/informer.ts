@@ -8,7 +8,7 @@
 // The informer lists the collection and watches from the list's revision. If the stream ends, the server cannot be
 // reached or it responds with 429, the informer resumes from the last revision that it saw. It relists:
 // - after any other error, such as `410 Expired` or an object that the server could not convert;
-// - after a watch that is reset, or that ends at once without an event;
+// - after a watch that is reset, whose connection is lost, or that ends at once without an event;
 // - after a delta that does not match the cached state, which means that an event is missing.
 //
 // A relist accepts any state that is not older than the last revision seen. If the server cannot serve that, the
@@ -19,6 +19,7 @@
 // There is no bound on staleness: a disconnected informer keeps serving its cached objects.
 
 import {
+  connectionLost,
   type Flow,
   type FlowHandle,
   type Inspector,
@@ -36,12 +37,13 @@ import {
   objectKey
 } from '../object/index.js'
 import type { ApiClient, ClientContext, ListOptions } from './api-client.js'
+import { startupMs } from './api-connection.js'
 import type { ApiRef, MetadataOnlyMode } from './api-protocol.js'
 import { type Indexer, type Lister, ObjectStore } from './informer-cache.js'
-import { InformerRetries, isCausedByOutage, listReconnectMsOf } from './informer-retries.js'
+import { InformerRetries, isCausedByOutage } from './informer-retries.js'
 import { pageSize } from './pager.js'
 import type { Resource } from './resource.js'
-import { type ApiError, type ApiResult, isExpired, isTooLargeRevision, statusError } from './result.js'
+import { type ApiError, type ApiResult, isExpired, isTooLargeRevision, statusError, transportError } from './result.js'
 import { ObjectDeduplicator } from './structural-sharing.js'
 import {
   decodeInformerEvents,
@@ -101,12 +103,8 @@ interface WatchEnd {
 /** As in client-go, a watch without events has failed if it ends sooner than this. */
 const watchMsMin = 1_000
 const listTimeoutMs = 60_000
-/** When a whole cluster starts, the components are up before the API server. For this long, they do not back off. */
-const startupMs = 10_000
 /** As in client-go, a watch lasts 5 to 10 minutes, so that watches are periodically rebalanced across API servers. */
 const watchSecondsMin = 300
-// If a watch receives nothing for this long, the informer checks whether the API server is still alive.
-const idleMs = 15_000
 
 const metadataModeOf = ({
   metadataOnly = false,
@@ -114,9 +112,12 @@ const metadataModeOf = ({
 }: Pick<InformerOptions<ApiObject>, 'metadataOnly' | 'gcRelevantOnly'>): MetadataOnlyMode =>
   metadataOnly && gcRelevantOnly ? 'tied' : metadataOnly
 
-/** As in client-go, only a failed connection or a 429 leaves the informer's revision in use. */
+/** As in client-go, only a refused or closed connection, or a 429, leaves the informer's revision in use. */
 const endAfter = (error: ApiError): WatchEnd => ({
-  next: error.code === 429 || (error.code === 0 && !isExpired(error)) ? 'retry' : 'relist',
+  next:
+    error.code === 429 || (error.code === 0 && error.reason !== connectionLost && !isExpired(error))
+      ? 'retry'
+      : 'relist',
   error
 })
 
@@ -211,7 +212,7 @@ export class Informer<T extends ApiObject> {
   readonly #inspect: Inspector = ({ caches, apiservers }) => {
     const { resource, namespace, labelSelector, fieldSelector, gcRelevantOnly } = this.#options
     const selectors = [labelSelector, fieldSelector, gcRelevantOnly === true ? 'with owners or finalizers' : undefined]
-    apiservers.push(this.#client.apiserver)
+    apiservers.push(this.#client.connection.apiserver)
     caches.push({
       kind: formatHistoryKind(resource.kind, resource.group),
       namespace,
@@ -240,11 +241,10 @@ export class Informer<T extends ApiObject> {
         yield* isStarting && isCausedByOutage(listError) ? retries.waitBriefly() : retries.wait()
         continue
       }
-      const { apiserver } = this.#client
       const { next, error } = yield* this.#watch()
       this.#needsList = next === 'relist' || next === 'fillGap'
       if (next === 'resume') retries.recordProgress()
-      else if (next === 'retry') yield* retries.waitToWatch(error, this.#client.apiserver !== apiserver)
+      else if (next === 'retry') yield* retries.waitToWatch(error)
       else if (next === 'relist') yield* retries.wait()
       else yield* retries.waitBriefly()
     }
@@ -301,7 +301,6 @@ export class Informer<T extends ApiObject> {
         limit,
         continue: continueToken,
         timeoutMs: listTimeoutMs,
-        reconnectMs: listReconnectMsOf(this.#client),
         heads,
         light: true
       }
@@ -366,37 +365,32 @@ export class Informer<T extends ApiObject> {
     const { source, apiserver } = opened.value
     this.#watchedServer = apiserver
     try {
-      return yield* this.#consume(source, apiserver)
+      return yield* this.#consume(source)
     } finally {
       this.#watchedServer = undefined
       source.close()
     }
   }
 
-  *#consume(source: Source<Uint8Array>, apiserver: ApiRef): Flow<WatchEnd> {
+  *#consume(source: Source<Uint8Array>): Flow<WatchEnd> {
     const startedMs = this.#ctx.nowMs
     let hasEvents = false
     const hasWorked = (): boolean => hasEvents || this.#ctx.nowMs - startedMs >= watchMsMin
     for (;;) {
-      const batch: StreamBatch<Uint8Array> = yield* source.next(idleMs)
+      const batch: StreamBatch<Uint8Array> = yield* source.next()
       switch (batch.kind) {
         case 'items':
           hasEvents = true
-          this.#client.recordContact(apiserver)
           for (const item of batch.items) {
             const end = this.#handleEvents(item)
             if (end !== undefined) return end
           }
           break
-        case 'idle':
-          if (!(yield* this.#client.isAlive(apiserver, idleMs))) return { next: 'resume' }
-          break
         case 'end':
           return { next: hasWorked() ? 'resume' : 'relist' }
         case 'failed':
-          if (batch.error.code === 'reset' || isExpired({ ...statusError(0, undefined), reason: batch.error.code }))
+          if (batch.error.code === 'reset' || endAfter(transportError(batch.error)).next === 'relist')
             return { next: 'relist' }
-          if (['down', 'unreachable', 'timeout'].includes(batch.error.code)) this.#client.reportFailure(apiserver)
           return { next: hasWorked() ? 'resume' : 'retry' }
       }
     }

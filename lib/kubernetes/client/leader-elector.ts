@@ -430,7 +430,7 @@ export class LeaderElector {
     if (lease === undefined) return
     const body = encoder.encode(JSON.stringify(this.#released(lease)))
     const path = resourcePath(resources.leases, lease.metadata)
-    this.#ctx.tell(this.#client.apiserver, 'request', {
+    this.#ctx.tell(this.#client.connection.apiserver, 'request', {
       method: 'PUT',
       path,
       body,

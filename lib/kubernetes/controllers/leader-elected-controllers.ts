@@ -51,8 +51,7 @@ export class LeaderElectedControllers {
     const client = new ApiClient(ctx, {
       apiservers: config.apiservers,
       fieldManager: 'kube-controller-manager',
-      timing: config.options?.client,
-      keepsConnection: true
+      timing: config.options?.client
     })
     const enabled = findEnabledControllers(selection.ok ? selection.selected : [], config.options)
     this.#ctx = ctx

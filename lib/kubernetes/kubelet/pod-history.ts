@@ -166,7 +166,7 @@ export class PodHistory {
     const { ctx, client, startedMs } = this.#host
     const { uid = '' } = this.#owner.pod.metadata
     this.lost(name, startedAtMs, [
-      { type: 'cache', server: client.apiserver, uid, withinMs: ctx.clusterMs - startedMs }
+      { type: 'cache', server: client.connection.apiserver, uid, withinMs: ctx.clusterMs - startedMs }
     ])
   }
 

@@ -292,6 +292,3 @@ export {
 
 /** The provisioner of the StorageClass `faulty`. */
 export const faultyProvisioner = 'kabuki.dev/faulty'
-
-/** A component requests this path where client-go would ping its HTTP/2 connection. */
-export const pingPath = '/livez?exclude=etcd'

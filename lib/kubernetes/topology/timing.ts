@@ -14,7 +14,7 @@ export type TimingName = (typeof timingNames)[number]
 interface Timing {
   readonly restart?: RestartTimes
 
-  readonly store?: { readonly electionTimeoutMs: number }
+  readonly store?: { readonly electionTimeoutMs: number; readonly reportsDeadLeader: boolean }
   readonly storeClient?: Partial<StoreClientTiming>
 
   readonly client?: Partial<ClientTiming>
@@ -30,7 +30,8 @@ const quickClient = {
   // An informer needs two waits to recover, and both fit into the 30 s for which a test waits by default.
   informerBackOffMsMax: 5_000,
   // Without a rate limit, thousands of writes at once would be rejected or time out.
-  writesInFlightMax: 64
+  writesInFlightMax: 64,
+  leavesUnreadyServer: true
 }
 
 const timings: Readonly<Record<TimingName, Timing>> = {
@@ -39,8 +40,8 @@ const timings: Readonly<Record<TimingName, Timing>> = {
     restart: { waitMs: 0, startupMs: {}, apiserverWarmUpMs: 0 },
 
     // A shorter timeout would need more heartbeats, and a busy machine would cause elections.
-    store: { electionTimeoutMs: 500 },
-    storeClient: { resendAfterMs: 1_000, keepaliveMs: 0, keepaliveTimeoutMs: 1_000 },
+    store: { electionTimeoutMs: 500, reportsDeadLeader: true },
+    storeClient: { resendAfterMs: 1_000 },
 
     client: { ...unlimited, ...quickClient },
 

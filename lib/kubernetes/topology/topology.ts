@@ -223,6 +223,7 @@ const storeArgs = (config: ClusterConfig, environment: ClusterEnvironment) => ({
   beside: config.etcdPort > 0 ? [{ actor: 'etcd', args: etcdArgs(config, environment) }] : [],
   ...(config.storeQuotaBytes > 0 && { quotaBytes: config.storeQuotaBytes }),
   ...(!config.preVote && { raft: { preVote: false } }),
+  ...timingOf(config).store,
   ...storeTimingOf(config),
   ...(config.historyMs > 0 && { compactEveryMs: config.historyMs })
 })

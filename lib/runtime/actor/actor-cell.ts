@@ -12,6 +12,7 @@ import type { ActorDetails, Clock, DeferredReply, Delay, Failure, Flow, Sink } f
 import { Rejection } from './actor-definition.js'
 import type { ActorMeter } from './actor-meter.js'
 import { unattributed } from './attribution.js'
+import { isHealthCheck } from './connection.js'
 import { createCellContext } from './context.js'
 import type { ActorFacts, AnyActor, Effect, Envelope } from './envelope.js'
 import { type IncomingRequest, IncomingRequests, type RequestKey } from './incoming-requests.js'
@@ -135,8 +136,6 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
         return this.#handleCredit(envelope)
       case 'cancel':
         return this.#handleCancel(envelope)
-      case 'ping':
-        return this.#handlePing(envelope)
       case 'down':
         return this.#runTurn(undefined, () =>
           this.actor.down?.(this.#ctx, this.#state, envelope.from, envelope.body as string)
@@ -214,11 +213,7 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
       this.request = envelope
       this.attribution = unattributed
       const handler = getOwn(this.actor.on, envelope.type)
-      if (handler === undefined)
-        this.#sendReply(
-          envelope,
-          new Rejection('unknown message', `${this.actor.name} does not accept ${envelope.type}`)
-        )
+      if (handler === undefined) this.#sendReply(envelope, this.#replyWithoutHandler(envelope))
       else if (envelope.kind === 'open') this.#handleOpen(envelope, handler)
       else {
         const result = handler(this.#ctx, this.#state, envelope.body)
@@ -229,6 +224,10 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
     } catch (error) {
       this.#handleThrow(error, effectsBefore, envelope)
     }
+  }
+
+  #replyWithoutHandler({ type }: Envelope): true | Rejection {
+    return isHealthCheck(type) || new Rejection('unknown message', `${this.actor.name} does not accept ${type}`)
   }
 
   #handleOpen(envelope: Envelope, handler: (ctx: unknown, state: unknown, body: unknown) => unknown): void {
@@ -315,17 +314,6 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
     })
   }
 
-  #handlePing(ping: Envelope): void {
-    if (typeof ping.body === 'boolean') {
-      if (ping.incarnation === this.incarnation) this.#outgoingRequests.handlePingReply(ping.id, ping.body)
-      return
-    }
-    const pending = this.#incomingRequests.get(ping)
-    // A stream has been answered once it is accepted.
-    const isWorking = pending !== undefined && pending.sink === undefined
-    this.effects.push(this.#replyEnvelope('ping', ping, isWorking))
-  }
-
   #sendReply(request: Envelope, result: unknown): void {
     if (request.id === 0) return
     if (result instanceof Rejection) {
@@ -344,7 +332,7 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
       )
   }
 
-  #replyEnvelope(kind: 'answer' | 'failure' | 'ping', request: RequestKey, body: unknown): Envelope {
+  #replyEnvelope(kind: 'answer' | 'failure', request: RequestKey, body: unknown): Envelope {
     const { from: to, incarnation, id, stamp = 0 } = request
     return { kind, from: this.address, to, incarnation, id, type: '', body, count: 0, stamp }
   }
@@ -416,8 +404,6 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
       case 'ask':
       case 'open':
         return this.#outgoingRequests.handleTimeout(wait)
-      case 'ping':
-        return this.#outgoingRequests.handlePingDue(wait.id)
       case 'next':
         return this.#incomingStreams.handleReadTimeout(wait)
       case 'serve':

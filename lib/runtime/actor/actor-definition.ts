@@ -41,7 +41,7 @@ export type StreamName<P> = { [K in keyof P & string]: Reply<P, K> extends Strea
 /**
  * Why a request failed. `definite` guarantees that it has had no effect and never will. Otherwise it may have.
  *
- * - `timeout`, `cancelled`: no response in time; indefinite.
+ * - `timeout`, `cancelled`: no response in time; indefinite. `connection lost`: the callee fell silent; indefinite.
  * - `overloaded`, `unreachable`: rejected before it was handled; definite. `unsendable`: its body is not plain data;
  *   definite.
  * - `down`: the callee died; definite if it had not begun to handle the request.
@@ -313,16 +313,6 @@ export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
  */
 export type Flow<R> = Generator<FlowStep, R, any>
 
-/**
- * Makes a request check on its callee while it waits, as HTTP/2 pings a connection. The request can then have a long
- * timeout, and still fail soon if a message was lost or the callee is paused or cut off.
- */
-export interface KeepAlive {
-  readonly pingIntervalMs: number
-  /** The request fails once the callee has not answered a ping for this long. It must exceed the interval. */
-  readonly silenceMsMax: number
-}
-
 export type FlowStep =
   | {
       readonly step: 'ask'
@@ -330,7 +320,6 @@ export type FlowStep =
       readonly type: string
       readonly body: unknown
       readonly timeoutMs: number
-      readonly keepAlive?: KeepAlive
     }
   | {
       readonly step: 'open'
@@ -339,7 +328,6 @@ export type FlowStep =
       readonly body: unknown
       readonly timeoutMs: number
       readonly window: number
-      readonly keepAlive?: KeepAlive
     }
   | {
       readonly step: 'sleep'

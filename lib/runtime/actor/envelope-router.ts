@@ -61,9 +61,6 @@ export class EnvelopeRouter {
       case 'credit':
         this.route(failureFor(envelope, { code: 'down', definite: false, detail }))
         break
-      case 'ping':
-        if (envelope.body === undefined) this.route(failureFor(envelope, { code: 'down', definite: false, detail }))
-        break
       case 'monitor':
         this.route(downNotice(envelope.to, envelope.from, code === 'unreachable' ? 'not running' : code))
         break

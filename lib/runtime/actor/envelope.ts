@@ -10,7 +10,6 @@ import type { ActorMeter } from './actor-meter.js'
  * - `tell`, `ask`, `open`: user messages. `incarnation` and `id` say where to send the response.
  * - `answer`, `failure`: complete an ask. A producer also uses `failure` to close a stream.
  * - `cancel`: the caller has stopped waiting, or the consumer has closed its stream.
- * - `ping`: a caller checks on its request. The callee's `ping` in return says whether it still works on it.
  * - `opened`, `items`, `end`: a stream's acceptance, items and end. `credit`: the consumer has taken items.
  * - `stop`, `monitor`, `demonitor`, `down`: supervision. `lost` stays within a thread and says that `from` died with
  *   its thread.
@@ -22,7 +21,6 @@ export type EnvelopeKind =
   | 'answer'
   | 'failure'
   | 'cancel'
-  | 'ping'
   | 'opened'
   | 'items'
   | 'end'
@@ -45,10 +43,7 @@ export interface Envelope {
   /** The request ID, which is unique within the caller's incarnation, or 0 for none. */
   readonly id: number
   readonly type: string
-  /**
-   * The payload. In a `credit` envelope it is true if the consumer has timed out waiting for items. In a `ping` it is
-   * undefined from the caller, and a boolean from the callee.
-   */
+  /** The payload. In a `credit` envelope it is true if the consumer has timed out waiting for items. */
   readonly body: unknown
   /**
    * The meaning depends on the kind:

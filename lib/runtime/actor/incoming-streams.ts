@@ -84,6 +84,14 @@ export class IncomingStreams {
     for (const [id, { buffer }] of [...this.#streams]) if (buffer.producer === producer) this.fail(id, error)
   }
 
+  /** Fails the streams of a producer that may still be alive, and so has to be told. */
+  abortStreamsFrom(producer: string, error: Failure): void {
+    for (const [id, { buffer }] of this.#streams)
+      if (buffer.producer === producer && buffer.ended === undefined)
+        this.#consumer.effects.push(this.#consumer.cancelEnvelope(producer, id))
+    this.failStreamsFrom(producer, error)
+  }
+
   /** Returns the next batch if one is available. Otherwise suspends the flow and returns undefined. */
   suspend(run: FlowRun, id: number, timeoutMs: number): StreamBatch<unknown> | undefined {
     const stream = this.#streams.get(id)

@@ -17,7 +17,6 @@ export {
   type FlowStep,
   type HandlerContext,
   type HandlerReturn,
-  type KeepAlive,
   type MessageBody,
   type Outcome,
   type PortKind,
@@ -41,6 +40,7 @@ export {
   type Step
 } from './advance-planner.js'
 export { because, mergeAttributions, unattributed } from './attribution.js'
+export { Connection, connectionLost, type Keepalive } from './connection.js'
 export {
   corruptByte,
   type DiskCondition,
@@ -75,17 +75,19 @@ export {
   ownerOf,
   type SpawnEffect
 } from './envelope.js'
+export { type Carry, FaultyLinks } from './faulty-links.js'
 export { type Activity, type BriefWait, busyActivity } from './idle-detection.js'
 export { type ActorInspection, type CacheInspection, type Inspector, inspectedItemsMax } from './inspection.js'
 export {
+  dropsAllTraffic,
   failureDetectionMs,
   isRejecting,
   isSupervision,
   type LinkCondition,
+  type LinkTransport,
   randomDeliveries,
   randomLinkDelayMs,
-  reorderDelayFactor,
-  stalledLinksOf
+  randomSegmentDelayMs
 } from './link-condition.js'
 export { type ClockCondition, type ClockSettings, clockSettingsOf } from './machine-clock.js'
 export {
@@ -99,12 +101,10 @@ export {
 } from './network-faults-between-addresses.js'
 export {
   ask,
-  askWithKeepAlive,
   delay,
   failIndefinitely,
   isFlow,
   open,
-  openWithKeepAlive,
   propagateFailure,
   reject,
   sleep,

@@ -1,18 +1,11 @@
-// Describes the faults on the network link from one machine to another. They mean the same on worker threads and in the
-// simulator.
-//
-// Supervision messages can only be delayed, as if they were retransmitted until they arrive. On a cut link they wait
-// until it is healed, except that an actor's death is reported after `failureDetectionMs`.
+// Describes the faults on the network link from one machine to another, and what they do to one datagram or segment.
 
 import type { Random } from '../std/index.js'
 import type { Envelope } from './envelope.js'
 
 export interface LinkCondition {
   readonly cut?: true
-  /**
-   * If set together with `cut`, a client that connects hangs instead of getting an error. Messages between actors are
-   * lost either way.
-   */
+  /** If set together with `cut`, a client that connects hangs instead of getting an error. */
   readonly silent?: true
   /** The machines of this link that are partitioned from all other machines. `kabuki status` reports them. */
   readonly isolates?: readonly string[]
@@ -29,22 +22,22 @@ export interface LinkCondition {
 export const isRejecting = (...links: readonly [LinkCondition | undefined, LinkCondition | undefined]): boolean =>
   links.every(link => link?.cut === true && link.silent !== true)
 
-const dropsEverything = ({ cut, loss }: LinkCondition): boolean => cut === true || loss === 1
+/** How messages between actors cross a link: as TCP's bytes do, or as datagrams. */
+export type LinkTransport = 'connections' | 'datagrams'
 
-/**
- * Returns the links on which TCP stalls although they carry packets, because the opposite link drops every
- * acknowledgement. Links are named `from>to`.
- */
-export function stalledLinksOf(links: Readonly<Record<string, LinkCondition>>): string[] {
-  const dead = new Set(Object.keys(links).filter(linkKey => dropsEverything(links[linkKey] ?? {})))
-  const opposite = [...dead].map(linkKey => linkKey.split('>').reverse().join('>'))
-  return opposite.filter(linkKey => !dead.has(linkKey))
+export interface Scheduler {
+  /** Calls back after the delay. The function that it returns cancels that. */
+  after(delayMs: number, callback: () => void): () => void
 }
 
+export const dropsAllTraffic = ({ cut, loss }: LinkCondition): boolean => cut === true || loss === 1
+
+/** As in Linux, TCP's retransmission timeout starts at 200 ms and doubles up to two minutes. */
+export const retransmitMs = { min: 200, max: 120_000 }
 /** The time after which an actor's death is reported even across a cut link, as a keepalive timeout would report it. */
 export const failureDetectionMs = 15_000
 /** A reordered message takes up to this multiple of its usual delay. */
-export const reorderDelayFactor = 8
+const reorderDelayFactor = 8
 
 /** Returns whether an envelope is a supervision message. Such messages are never lost, even on a lossy network. */
 export const isSupervision = ({ kind }: Envelope): boolean =>
@@ -65,9 +58,15 @@ const usualDelayMs = 1
 export const randomLinkDelayMs = ({ delayMs = 0, jitterMs = 0 }: LinkCondition, random: Random): number =>
   delayMs + jitterMs * random()
 
-/**
- * Randomly decides whether a message or datagram on a real link is delivered never, once or twice, and with what delay.
- */
+/** Returns a random delay for one TCP segment, including retransmissions. */
+export function randomSegmentDelayMs(link: LinkCondition, random: Random): number {
+  let delayMs = randomLinkDelayMs(link, random)
+  for (let waitMs = retransmitMs.min; waitMs < retransmitMs.max && random() < (link.loss ?? 0); waitMs *= 2)
+    delayMs += waitMs
+  return delayMs
+}
+
+/** Randomly decides whether a datagram is delivered never, once or twice, and with what delay. */
 export function randomDeliveries(link: LinkCondition, random: Random): readonly LinkDelivery[] {
   const { cut, loss = 0, duplicate = 0, reorder = 0 } = link
   if (cut === true || random() < loss) return []

@@ -7,7 +7,6 @@ import type {
   Context,
   Failure,
   Flow,
-  KeepAlive,
   MessageBody,
   Outcome,
   Ref,
@@ -44,28 +43,6 @@ export function* open<Q, K extends StreamName<Q>>(
   window: number = streamWindowDefault
 ): Flow<Outcome<Source<StreamItem<Q, K>>>> {
   return yield { step: 'open', to, type, body, timeoutMs, window }
-}
-
-/** Like `ask`, but also fails with `timeout` if the callee falls silent, or the request or its reply was lost. */
-export function* askWithKeepAlive<Q, K extends AskName<Q>>(
-  to: Ref<Q>,
-  timeoutMs: number,
-  keepAlive: KeepAlive,
-  type: K,
-  body: MessageBody<Q, K>[0]
-): Flow<Outcome<Reply<Q, K>>> {
-  return yield { step: 'ask', to, type, body, timeoutMs, keepAlive }
-}
-
-/** Like `open`. The pings end when the producer has accepted the stream. */
-export function* openWithKeepAlive<Q, K extends StreamName<Q>>(
-  to: Ref<Q>,
-  timeoutMs: number,
-  keepAlive: KeepAlive,
-  type: K,
-  body: MessageBody<Q, K>[0]
-): Flow<Outcome<Source<StreamItem<Q, K>>>> {
-  return yield { step: 'open', to, type, body, timeoutMs, window: streamWindowDefault, keepAlive }
 }
 
 export function* sleep(clock: Clock, delayMs: number): Flow<void> {

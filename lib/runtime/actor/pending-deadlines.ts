@@ -34,7 +34,6 @@ export type WaitKind =
   | 'rateLimit'
   | 'ask'
   | 'open'
-  | 'ping'
   | 'next'
   | 'credit'
   | 'serve'
@@ -46,7 +45,7 @@ export interface Wait extends HeapMember {
   atMs: number // The deadline, on the host's clock.
   readonly delayMs: number // The duration that the actor requested.
   readonly clock: Clock
-  readonly id: number // The request or stream ID for `ask`, `open`, `ping` and `next`, and otherwise 0.
+  readonly id: number // The request or stream ID for `ask`, `open` and `next`, and otherwise 0.
   readonly to: string // The callee's address, for `ask`, `open` and `next`.
   readonly name: string // The timer's name, for `timer`.
   readonly window: number // For `open`, the number of items by which the producer may be ahead.

@@ -4,8 +4,6 @@
 export { type ClientContext, type PendingResult, SimClient } from './client.js'
 export { diskDefaults, fileLossKinds, MachineDisk, SimVolume } from './disk.js'
 export type { Interceptor } from './fault-injection-hooks.js'
-export { setLinkConditions } from './link-conditions.js'
-export { failureDetectionUs } from './network.js'
 export type { WorldObserver } from './observer.js'
 export type { SimThread } from './thread.js'
 export { powerLostReason } from './thread-exit-notifier.js'

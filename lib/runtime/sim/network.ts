@@ -1,9 +1,17 @@
-// The simulated network decides whether each envelope arrives and how long it takes. All its randomness comes from one
-// generator.
+// The simulated network carries envelopes between threads, with a random delay. `FaultyLinks` decides what faults do to
+// them. Each link has its own generator, so an extra message changes no delay on any other link.
 
-import { downNotice, type Envelope, failureDetectionMs, isSupervision, reorderDelayFactor } from '../actor/index.js'
-import { integerBelow, type Random } from '../std/index.js'
-import { inFlightMax, isUserMessage, MachineLink, type ThreadLink } from './link.js'
+import {
+  type Carry,
+  downNotice,
+  type Envelope,
+  FaultyLinks,
+  isSupervision,
+  type LinkCondition,
+  type LinkTransport
+} from '../actor/index.js'
+import { integerBelow, seededRandom, seedFor } from '../std/index.js'
+import { inFlightMax, isUserMessage, type ThreadLink } from './link.js'
 import type { WorldObserver } from './observer.js'
 import type { SimThread } from './thread.js'
 import { SimEvent, type Timeline } from './timeline.js'
@@ -19,65 +27,92 @@ export interface NetworkOptions {
 
 export const networkDefaults: NetworkOptions = { delayUsMin: 100, delayUsMax: 1000, localUsMax: 40 }
 
-export const failureDetectionUs = failureDetectionMs * 1000
-
 const slowDeliveryShare = 0.01 // The share of deliveries between machines that take ten times as long.
 
 export interface NetworkHooks {
-  isRunning(address: string): boolean
+  threadOf(address: string): SimThread | undefined
+  onFaultsChanged(): void
   /** Called for a message that the network has lost. */
   readonly lost: ((envelope: Envelope) => void) | undefined
-  /** Called as well if a lossy link has dropped it. */
+  /** Called whenever a lossy link has dropped a message. */
   dropped(envelope: Envelope): void
   readonly onSend?: WorldObserver['onSend']
 }
 
 export class SimNetwork {
   readonly #options: NetworkOptions
-  readonly #random: Random
+  readonly #seed: number
   readonly #timeline: Timeline
   readonly #trace: SimTrace
-  readonly #machineLinks = new Map<string, MachineLink>()
+  readonly #faults: FaultyLinks
+  #conditions: Readonly<Record<string, LinkCondition>> = {}
   readonly #rootMachine: string
   readonly #hooks: NetworkHooks
 
   constructor(
     options: NetworkOptions,
-    random: Random,
+    seed: number,
     timeline: Timeline,
     trace: SimTrace,
     rootMachine: string,
     hooks: NetworkHooks
   ) {
     this.#options = options
-    this.#random = random
+    this.#seed = seed
     this.#timeline = timeline
     this.#trace = trace
     this.#rootMachine = rootMachine
     this.#hooks = hooks
+    this.#faults = new FaultyLinks(
+      {
+        after: (delayMs, callback) => {
+          const event = timeline.scheduleCall(timeline.nowUs + delayMs * 1000, callback)
+          return () => timeline.remove(event)
+        },
+        reply: envelope => hooks.threadOf(envelope.to)?.receive(new SimEvent(undefined, envelope, undefined)),
+        onLost: envelope => {
+          trace.increment('network: lost')
+          hooks.lost?.(envelope)
+        },
+        onDropped: hooks.dropped,
+        ifDead: (address, callback) => void (hooks.threadOf(address) ?? callback())
+      },
+      seed
+    )
   }
 
-  machineLinks(): IterableIterator<MachineLink> {
-    return this.#machineLinks.values()
+  /** The links between machines that have a fault, by `from>to`. */
+  get conditions(): Readonly<Record<string, LinkCondition>> {
+    return this.#conditions
   }
 
-  machineLink(from: string, to: string): MachineLink {
-    const key = `${from}>${to}`
-    let machineLink = this.#machineLinks.get(key)
-    if (machineLink === undefined) {
-      const { delayUsMin, delayUsMax } = this.#options
-      const baseUs = delayUsMin + integerBelow(this.#random, delayUsMax - delayUsMin + 1)
-      machineLink = new MachineLink(from, to, baseUs, from === this.#rootMachine || to === this.#rootMachine)
-      this.#machineLinks.set(key, machineLink)
-    }
-    return machineLink
+  /** Applies the conditions in `links`, and heals all other links. */
+  setConditions(links: Readonly<Record<string, LinkCondition>>, transport: LinkTransport = 'connections'): void {
+    this.#conditions = links
+    this.#faults.set(new Map(Object.entries(links)), transport)
+    this.#hooks.onFaultsChanged()
+  }
+
+  /** `linkKey` names two machines, as `from>to`. */
+  baseDelayUsOf(linkKey: string): number {
+    const { delayUsMin, delayUsMax } = this.#options
+    return delayUsMin + integerBelow(seededRandom(seedFor(this.#seed, linkKey)), delayUsMax - delayUsMin + 1)
   }
 
   link(from: SimThread, to: SimThread): ThreadLink {
     let link = from.links.get(to)
     if (link === undefined) {
-      const machineLink = from.machine === to.machine ? undefined : this.machineLink(from.machine.name, to.machine.name)
-      link = { from, to, machineLink, lastArrivalUs: 0, inFlight: 0 }
+      const machines = [from.machine.name, to.machine.name]
+      const isLocal = from.machine === to.machine
+      link = {
+        from,
+        to,
+        baseDelayUs: isLocal ? undefined : this.baseDelayUsOf(machines.join('>')),
+        isExempt: isLocal || machines.includes(this.#rootMachine),
+        random: seededRandom(seedFor(this.#seed, `${from.name} to ${to.name}`)),
+        lastArrivalUs: 0,
+        inFlight: 0
+      }
       from.links.set(to, link)
     }
     return link
@@ -85,79 +120,43 @@ export class SimNetwork {
 
   /** Sends an envelope over a link. Returns false if the link is full. */
   send(link: ThreadLink, envelope: Envelope, departUs: number): boolean {
-    const { machineLink } = link
     if (link.inFlight >= inFlightMax && isUserMessage(envelope)) {
       this.#trace.increment('network: refused')
       return false
     }
-    if (machineLink === undefined || machineLink.exempt) {
-      this.#scheduleArrival(link, envelope, departUs + this.#delayUs(machineLink), true)
-      return true
-    }
-    if (isSupervision(envelope)) {
-      this.sendReliably(
-        link,
-        () => link.to.receive(new SimEvent(undefined, envelope, undefined)),
-        departUs,
-        this.#timeoutHandlerFor(link, envelope)
-      )
-      return true
-    }
-    const dropReason =
-      machineLink.cut || machineLink.isStalled
-        ? 'cut off'
-        : machineLink.loss > 0 && this.#random() < machineLink.loss
-          ? 'lost'
-          : undefined
-    if (dropReason === undefined) this.#transmit(link, machineLink, envelope, departUs)
+    const faults = link.isExempt || !this.#faults.isActive ? undefined : this.#faults
+    if (faults?.affects(envelope) === true)
+      faults.send(envelope, (delayMs, isInOrder) => {
+        this.#scheduleArrival(link, envelope, this.#arrivalUs(link, departUs, delayMs), isInOrder)
+        faults.handleArrival(envelope)
+        return true
+      })
     else {
-      this.#trace.increment(`network: ${dropReason}`)
-      this.#hooks.lost?.(envelope)
-      if (dropReason === 'lost') this.#hooks.dropped(envelope)
+      this.#scheduleArrival(link, envelope, departUs + this.#delayUs(link), true)
+      faults?.handleArrival(envelope)
     }
     return true
   }
 
   /**
-   * Runs a callback at the other end of a link, in order with the link's messages. If the link is cut, the callback
-   * waits until it is healed.
+   * Runs a callback at the other end of a link, in order with the link's messages. It travels as a supervision message
+   * of this kind does.
    */
-  sendReliably(link: ThreadLink, onArrival: () => void, departUs: number, onTimeout?: () => boolean): void {
-    const { machineLink } = link
-    if (machineLink?.cut !== true) {
-      this.#timeline.scheduleCall(this.#orderedArrivalUs(link, departUs + this.#delayUs(machineLink)), onArrival)
-      return
+  sendReliably(link: ThreadLink, kind: 'down' | 'stop', onArrival: () => void, departUs: number): void {
+    const carry: Carry = delayMs => {
+      this.#timeline.scheduleCall(this.#orderedArrivalUs(link, this.#arrivalUs(link, departUs, delayMs)), onArrival)
+      return true
     }
-    const held = { link, onArrival, onTimeout, done: false }
-    machineLink.held.push(held)
-    if (onTimeout === undefined) return
-    this.#timeline.scheduleCall(departUs + failureDetectionUs, () => {
-      if (!held.done && onTimeout()) held.done = true
-    })
+    if (link.isExempt || !this.#faults.isActive) carry(0, true)
+    else this.#faults.send({ ...downNotice(link.from.name, link.to.name, ''), kind }, carry)
   }
 
-  heal(machineLink: MachineLink): void {
-    machineLink.cut = false
-    for (const held of machineLink.held.splice(0)) {
-      if (held.done) continue
-      held.done = true
-      this.sendReliably(held.link, held.onArrival, this.#timeline.nowUs)
-    }
+  handleActorsLost(addresses: readonly string[]): void {
+    this.#faults.handleActorsLost(addresses)
   }
 
-  #transmit(link: ThreadLink, machineLink: MachineLink, envelope: Envelope, departUs: number): void {
-    let delayUs = this.#delayUs(machineLink)
-    let inOrder = true
-    if (machineLink.reorder > 0 && this.#random() < machineLink.reorder) {
-      this.#trace.increment('network: reordered')
-      delayUs = Math.ceil(delayUs * reorderDelayFactor * this.#random())
-      inOrder = false
-    }
-    this.#scheduleArrival(link, envelope, departUs + delayUs, inOrder)
-    if (machineLink.duplicate > 0 && this.#random() < machineLink.duplicate) {
-      this.#trace.increment('network: duplicated')
-      this.#scheduleArrival(link, envelope, departUs + delayUs + this.#delayUs(machineLink), inOrder)
-    }
+  #arrivalUs(link: ThreadLink, departUs: number, addedDelayMs: number): number {
+    return Math.max(departUs, this.#timeline.nowUs) + this.#delayUs(link) + Math.floor(addedDelayMs * 1000)
   }
 
   #scheduleArrival(link: ThreadLink, envelope: Envelope, atUs: number, inOrder: boolean): void {
@@ -166,7 +165,7 @@ export class SimNetwork {
       new SimEvent(link, envelope, undefined),
       inOrder ? this.#orderedArrivalUs(link, atUs) : atUs
     )
-    this.#hooks.onSend?.(envelope, this.#drop.bind(this, link, envelope, arrival))
+    if (!isSupervision(envelope)) this.#hooks.onSend?.(envelope, this.#drop.bind(this, link, envelope, arrival))
   }
 
   /**
@@ -187,33 +186,9 @@ export class SimNetwork {
     return link.lastArrivalUs
   }
 
-  #delayUs(machineLink: MachineLink | undefined): number {
-    const roll = this.#random()
-    if (machineLink === undefined) return 1 + Math.floor(roll * this.#options.localUsMax)
-    const factor = roll > 1 - slowDeliveryShare ? 10 : 0.5 + roll
-    return (
-      1 +
-      Math.floor(
-        machineLink.baseDelayUs * factor +
-          machineLink.addedDelayUs +
-          (machineLink.jitterUs > 0 ? machineLink.jitterUs * this.#random() : 0)
-      )
-    )
-  }
-
-  // Returns the action to take if a supervision message is still blocked by a cut after the failure detection timeout.
-  // A `down` is then delivered anyway, and a `monitor` for a dead actor gets a `down` in reply.
-  #timeoutHandlerFor(link: ThreadLink, envelope: Envelope): (() => boolean) | undefined {
-    if (envelope.kind === 'down')
-      return () => {
-        link.to.receive(new SimEvent(undefined, envelope, undefined))
-        return true
-      }
-    if (envelope.kind !== 'monitor') return undefined
-    return () => {
-      if (this.#hooks.isRunning(envelope.to)) return false
-      link.from.receive(new SimEvent(undefined, downNotice(envelope.to, envelope.from, 'unreachable'), undefined))
-      return true
-    }
+  #delayUs({ random, baseDelayUs }: ThreadLink): number {
+    const roll = random()
+    if (baseDelayUs === undefined) return 1 + Math.floor(roll * this.#options.localUsMax)
+    return 1 + Math.floor(baseDelayUs * (roll > 1 - slowDeliveryShare ? 10 : 0.5 + roll))
   }
 }

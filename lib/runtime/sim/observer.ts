@@ -214,11 +214,12 @@ export class ObserverFeed {
   }
 
   #networkSnapshot(): NetworkRecord {
-    const links = [...this.#world.network.machineLinks()]
-    const cuts = links.filter(({ cut }) => cut).map(({ from, to }) => `${from}>${to}`)
-    const slow = links
-      .filter(link => link.addedDelayUs > 0)
-      .map(({ from, to, baseDelayUs, addedDelayUs }) => [`${from}>${to}`, (baseDelayUs + addedDelayUs) / 1000])
+    const { network } = this.#world
+    const links = Object.entries(network.conditions)
+    const cuts = links.flatMap(([linkKey, { cut }]) => (cut === true ? [linkKey] : []))
+    const slow = links.flatMap(([linkKey, { delayMs = 0 }]) =>
+      delayMs > 0 ? [[linkKey, network.baseDelayUsOf(linkKey) / 1000 + delayMs]] : []
+    )
     return { what: 'network', atUs: this.#nowUs, cuts, slowMs: Object.fromEntries(slow) }
   }
 

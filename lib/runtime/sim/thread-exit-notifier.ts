@@ -49,16 +49,13 @@ export class ThreadExitNotifier {
     shouldNotify: (other: SimThread) => boolean
   ): void {
     const { machines, network, timeline } = this.#world
+    network.handleActorsLost(addresses)
     for (const machine of machines.values()) {
       for (const other of machine.threads.values()) {
         if ((other.dispatcher === undefined && !other.starting) || !shouldNotify(other)) continue
         const notify = (): void => other.enqueueJob(() => other.dispatcher?.handleActorsLost(addresses, reason))
-        const onTimeout = (): boolean => {
-          notify()
-          return true
-        }
         const link = network.link(thread, other)
-        network.sendReliably(link, notify, timeline.nowUs + notificationDelayUs, onTimeout)
+        network.sendReliably(link, 'down', notify, timeline.nowUs + notificationDelayUs)
         thread.exitNotifiedUs = Math.max(thread.exitNotifiedUs, link.lastArrivalUs)
       }
     }

@@ -21,7 +21,16 @@ import {
   type SpawnEffect,
   type Tracer
 } from '../actor/index.js'
-import { forkSeed, LinkedQueue, type LinkedQueueNode, type Random, seededRandom, unlink } from '../std/index.js'
+import {
+  forkSeed,
+  integerBelow,
+  LinkedQueue,
+  type LinkedQueueNode,
+  type Random,
+  seededRandom,
+  seedFor,
+  unlink
+} from '../std/index.js'
 import type { ThreadLink } from './link.js'
 import type { SimMachine } from './machine.js'
 import { deepFreeze } from './message-isolation.js'
@@ -29,6 +38,9 @@ import { SimEvent } from './timeline.js'
 import type { World } from './world.js'
 
 const turnsPerBatch = 256 // A thread yields to other threads after this many turns.
+// Each turn takes a random amount of virtual time in this range.
+const turnUsMin = 2
+const turnUsMax = 20
 
 export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
   readonly name: string
@@ -61,6 +73,7 @@ export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
   #clusterMs = 0
   readonly #world: World
   readonly #wakeup: SimEvent
+  readonly #turnRandom: Random
   readonly tracer: Tracer | undefined
   readonly record: DispatcherHost['record']
 
@@ -68,6 +81,7 @@ export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
     this.#world = world
     this.machine = machine
     this.name = name
+    this.#turnRandom = seededRandom(seedFor(world.options.seed, name))
     this.tracer = world.observerFeed?.tracer(() => this.departUs())
     this.record = world.keepsHistory
       ? (address, entry) => void (this.isHalted || world.record(address, entry, this.departUs()))
@@ -248,9 +262,6 @@ export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
         return this.#fail(envelope, { code: 'unreachable', definite: true, detail })
       case 'credit':
         return this.#fail(envelope, { code: 'down', definite: false, detail })
-      case 'ping':
-        if (envelope.body === undefined) this.#fail(envelope, { code: 'down', definite: false, detail })
-        return
       case 'monitor':
         return void this.send(downNotice(envelope.to, envelope.from, 'not running'))
       default:
@@ -382,7 +393,7 @@ export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
   trace(envelope: Envelope): void {
     const world = this.#world
     world.observerFeed?.reportDetails(this)
-    this.#spentUs += world.turnUs()
+    this.#spentUs += turnUsMin + integerBelow(this.#turnRandom, turnUsMax - turnUsMin + 1)
     if (world.freezesMessages) deepFreeze(envelope.body)
     world.trace.recordHandled(world.timeline.nowUs, envelope)
     if (!this.isHalted) world.interceptor?.beforeHandle(envelope, this)

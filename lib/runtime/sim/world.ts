@@ -96,9 +96,6 @@ export interface WorldOptions {
 export const rootMachine = 'root'
 
 const clusterStartMsDefault = 1_767_225_600_000 // 2026-01-01T00:00:00Z
-// Each turn takes a random amount of virtual time in this range.
-const turnUsMin = 2
-const turnUsMax = 20
 
 interface RootActor {
   readonly address: string
@@ -123,7 +120,6 @@ export class World {
   readonly #threadsByAddress = new Map<string, SimThread>()
   readonly #roots = new Map<string, RootActor>()
   readonly #wireCopy: ((body: unknown) => unknown) | undefined
-  readonly #turnRandom: Random
   interceptor: Interceptor | undefined
   clockSettings: ClockSettings = {}
   #heldRoots: ReadonlySet<string> = new Set()
@@ -138,20 +134,13 @@ export class World {
     const network = { ...networkDefaults, ...options.network }
     const drops = new DropHistory((address, entry) => this.record(address, entry))
     const hooks = {
-      isRunning: this.isRunning.bind(this),
+      threadOf: this.threadOf.bind(this),
+      onFaultsChanged: () => this.observerFeed?.reportFaultState(),
       lost: this.observerFeed?.lost,
       dropped: (envelope: Envelope) => drops.add(envelope, this.nowMs),
       onSend: options.observer?.onSend
     }
-    this.network = new SimNetwork(
-      network,
-      seededRandom(forkSeed(this.random)),
-      this.timeline,
-      this.trace,
-      rootMachine,
-      hooks
-    )
-    this.#turnRandom = seededRandom(forkSeed(this.random))
+    this.network = new SimNetwork(network, forkSeed(this.random), this.timeline, this.trace, rootMachine, hooks)
     const { wireCopy, wireCopyShare = 0.1, freezeShare = 0.2 } = options.messagePassing ?? {}
     const roll = this.random()
     this.#wireCopy = roll < wireCopyShare ? wireCopy : undefined
@@ -409,10 +398,6 @@ export class World {
     return startUsMin + integerBelow(this.random, startUsMax - startUsMin + 1)
   }
 
-  turnUs(): number {
-    return turnUsMin + integerBelow(this.#turnRandom, turnUsMax - turnUsMin + 1)
-  }
-
   transferEnvelope(envelope: Envelope): Envelope {
     const { body } = envelope
     if (typeof body !== 'object' || body === null) return envelope
@@ -461,7 +446,7 @@ export class World {
       this.#threadsByAddress.delete(address)
       rejectSpawn('machine down')
     }
-    this.network.sendReliably(this.network.link(from, thread), arrive, from.departUs())
+    this.network.sendReliably(this.network.link(from, thread), 'stop', arrive, from.departUs())
   }
 
   portServices(thread: SimThread): SimPortServices {

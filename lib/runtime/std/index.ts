@@ -57,7 +57,7 @@ export {
   type MetricSample,
   prometheusContentType
 } from './prometheus-format.js'
-export { forkSeed, integerBelow, pick, type Random, seededRandom } from './random.js'
+export { forkSeed, integerBelow, pick, type Random, seededRandom, seedFor } from './random.js'
 export { allocateReleasable } from './releasable-bytes.js'
 export { newSha256, sha256 } from './sha256.js'
 export { decodeTextFile, decodeTextStrictly, encodingOf } from './text-file-encoding.js'

@@ -39,4 +39,11 @@ export const integerBelow = (random: Random, limit: number): number => Math.floo
 /** Returns a 32-bit seed for a separate generator, so that two consumers never share a sequence. */
 export const forkSeed = (random: Random): number => Math.floor(random() * 4294967296)
 
+/** Derives a seed from a name (FNV-1a). Unlike with `forkSeed`, it does not depend on which were derived before. */
+export function seedFor(seed: number, name: string): number {
+  let hash = 0x811c9dc5 ^ seed
+  for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), 0x01000193)
+  return hash >>> 0
+}
+
 export const pick = <V>(random: Random, choices: readonly V[]): V => choices[integerBelow(random, choices.length)] as V

@@ -342,10 +342,10 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
   }
 
   async activity(): Promise<Activity> {
-    const { isMoving, waits } = this.#network.activity
-    return isMoving || this.#isTickScheduled || !this.#startupBuffer.isEmpty
-      ? busyActivity
-      : this.dispatcher.activities.snapshot(waits)
+    const { isMoving, waits, isBackingOff } = this.#network.activity
+    if (isMoving || this.#isTickScheduled || !this.#startupBuffer.isEmpty) return busyActivity
+    const activity = this.dispatcher.activities.snapshot(waits)
+    return isBackingOff ? { ...activity, isBackingOff } : activity
   }
 
   skipDelays(withinMs: number): Promise<void> {
@@ -354,7 +354,10 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
   }
 
   skipBackOffs(): Promise<void> {
-    this.#runBatch(() => this.dispatcher.activities.skipBackOffs())
+    this.#runBatch(() => {
+      this.#network.skipBackOffs()
+      this.dispatcher.activities.skipBackOffs()
+    })
     return this.clockMoved()
   }
 
@@ -407,9 +410,12 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
     this.#schedule()
   }
 
-  handleDropped(envelope: Envelope, isRandom: boolean): void {
+  handleLost(envelope: Envelope): void {
     this.tracer?.lost(envelope)
-    if (isRandom) this.#drops.add(envelope, this.nowMs())
+  }
+
+  handleDropped(envelope: Envelope): void {
+    this.#drops.add(envelope, this.nowMs())
   }
 
   unsendable(envelope: Envelope, error: unknown): void {

@@ -69,7 +69,7 @@ export function createMember(
   const fullDisks = new FullDisks({ raft, reserve })
   const quota = new Quota({ config, raft, stateMachine, proposals })
   const backend = new BackendCommits()
-  const writes = new Writes({ raft, stateMachine, access, fullDisks, quota, proposals, backend })
+  const writes = new Writes({ config, raft, stateMachine, access, fullDisks, quota, proposals, backend })
   const alarms = new AlarmService({ raft, stateMachine, access, reads, writes, reserve, fullDisks, quota })
 
   // These components follow the entries that are applied.

@@ -379,7 +379,7 @@ export class SimulatedHost implements ExperimentHost {
   #callApi<R>(work: (api: ApiClient) => Flow<R>): PendingResult<R> {
     const skipped = this.#requestCount++ % this.#apiservers.length
     return this.cluster.ask(api => {
-      for (let count = 0; count < skipped; count++) api.reportFailure(api.apiserver)
+      for (let count = 0; count < skipped; count++) api.connection.leave(api.connection.apiserver)
       return work(api)
     })
   }
@@ -394,13 +394,14 @@ function* watchFlow(
   const opened = yield* api.watchPath(path, timeoutMs)
   if (!opened.ok) return opened
   const { source } = opened.value
-  for (;;) {
-    const batch = yield* source.next(timeoutMs)
-    if (batch.kind === 'end') return ok(undefined)
-    if (batch.kind !== 'items') {
-      source.close()
-      return failed(statusError(0, 'the watch broke'))
+  try {
+    for (;;) {
+      const batch = yield* source.next(timeoutMs)
+      if (batch.kind === 'end') return ok(undefined)
+      if (batch.kind !== 'items') return failed(statusError(0, 'the watch broke'))
+      for (const chunk of batch.items) for (const event of decodeWatchEvents(chunk)) onEvent(event)
     }
-    for (const chunk of batch.items) for (const event of decodeWatchEvents(chunk)) onEvent(event)
+  } finally {
+    source.close()
   }
 }

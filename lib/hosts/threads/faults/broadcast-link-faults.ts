@@ -3,7 +3,7 @@
 import type { FaultConditions } from '../../../faults/index.js'
 import { loopback, publishExternalMachines, publishServerMachines } from '../../../io/network/index.js'
 import type { ActorArgsByName } from '../../../kubernetes/topology/index.js'
-import { type LinkCondition, machineOf, stalledLinksOf } from '../../../runtime/actor/index.js'
+import { type LinkCondition, machineOf } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import { networkFaultsOf } from '../../../runtime/threads/index.js'
 import type { ClusterActors } from '../read-only-cluster-views.js'
@@ -11,7 +11,7 @@ import type { Node } from './external-nodes.js'
 
 /**
  * Applies the link conditions, which are keyed by `from>to`. `externalNodes` lists the nodes on those links that run
- * outside this process. The components' messages stand for TCP connections, so they need both directions of a link.
+ * outside this process.
  */
 export async function setLinks(
   cluster: ClusterActors,
@@ -21,7 +21,7 @@ export async function setLinks(
   // Each thread receives the addresses first, and then the faults.
   await Promise.all([
     publishMachineAddresses(cluster, externalNodes),
-    cluster.runtime.setFaults(networkFaultsOf(links, stalledLinksOf(links)))
+    cluster.runtime.setFaults(networkFaultsOf(links))
   ])
 }
 

@@ -5,13 +5,13 @@ import * as http from 'node:http'
 import * as https from 'node:https'
 import { isIP } from 'node:net'
 import type { TLSSocket } from 'node:tls'
+import { dropsAllTraffic } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import {
   applyFaultsToDatagram,
   connectionOptionsFor,
   type DialTarget,
   dialError,
-  dropsAllTraffic,
   encodeHeaders,
   informationalStatusError,
   type Network,

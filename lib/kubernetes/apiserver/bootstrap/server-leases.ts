@@ -27,8 +27,8 @@ const prefix = '/registry/apiserver-leases/'
 /** The duration and the interval are upstream's. */
 const leaseDurationMs = 15_000
 const renewEveryMs = 10_000
-/** A renewal that takes longer than this counts as an outage of the store. */
-const renewTimeoutMs = 10_000
+/** A renewal that takes longer than this counts as an outage of the store. One silent member costs it 10 s. */
+const renewTimeoutMs = 15_000
 
 const keyOf = ({ address, port }: ServerEndpoint): string => prefix + joinHostPort(address, port)
 

@@ -3,63 +3,62 @@
 // Upstream's client takes turns among all members to which it has a connection, however slow they are. So one bad
 // member of three stalls a third of the requests. Upstream has a client for each resource. Each takes its own turns,
 // and finds out for itself that a member is silent.
+//
+// Here all resources share one connection to each member, which has gRPC's keepalive. In addition, a resource stops
+// using a member that has left its request unacknowledged for too long, as a socket with TCP_USER_TIMEOUT does.
 
-import { ask, type Flow, type Outcome, type Ref, sleep } from '../../../runtime/actor/index.js'
-import { recoveringDetail, type StoreRef } from '../../../store/storage/index.js'
+import {
+  Connection,
+  type Context,
+  type Flow,
+  type Keepalive,
+  type Outcome,
+  sleep
+} from '../../../runtime/actor/index.js'
+import { recoveringDetail, type StorageProtocol, type StoreRef } from '../../../store/storage/index.js'
 
-export type SendToStore<T> = (store: StoreRef, timeoutMs: number) => Flow<Outcome<T>>
+export type StoreConnection = Connection<StorageProtocol>
+export type SendToStore<T> = (connection: StoreConnection, timeoutMs: number) => Flow<Outcome<T>>
+export type StoreClientContext = Pick<Context<unknown>, 'nowMs' | 'run'>
 
-/** A member responds to this message without the help of its leader. */
-interface MemberProtocol {
-  status(): unknown
-}
-
-interface RoundRobinContext {
-  readonly nowMs: number
-  run(flow: Flow<void>): void
-}
-
-/** What is known about a member that has not responded since a request to it timed out. */
-interface Silence {
-  /** The time at which the connections of all resources are closed. */
-  readonly allClosedMs: number
-  /** The earlier times for the resources that have sent it a request. */
-  readonly closedMs: Map<string, number>
-}
-
-export interface Keepalive {
-  /** A connection is pinged after this much silence. */
-  readonly keepaliveMs: number
-  /** It is closed if a ping or any other data is not acknowledged in this time. */
-  readonly keepaliveTimeoutMs: number
+interface Member {
+  readonly connection: StoreConnection
+  /** When each resource stops using the member, unless that has responded since `sentMs`. */
+  readonly closings: Map<string, { readonly sentMs: number; readonly atMs: number }>
+  isReconnecting: boolean
 }
 
 /**
- * These are keepaliveTime and keepaliveTimeout in storagebackend/factory/etcd3.go. gRPC also makes the latter the
- * socket's TCP_USER_TIMEOUT.
+ * These are keepaliveTime, keepaliveTimeout and dialTimeout in storagebackend/factory/etcd3.go. gRPC also makes the
+ * second the socket's TCP_USER_TIMEOUT.
  */
-export const keepaliveDefaults: Keepalive = { keepaliveMs: 30_000, keepaliveTimeoutMs: 10_000 }
-const reconnectTimeoutMs = 20_000 // This is upstream's dialTimeout.
+const keepalive: Keepalive = { keepaliveMs: 30_000, keepaliveTimeoutMs: 10_000, connectTimeoutMs: 20_000 }
+const neverMs = Number.POSITIVE_INFINITY
+const allResources = '*'
 const leaderPollMs = { min: 5, max: 100 }
 const resourcesMax = 1_000
 
 export class RoundRobin {
-  readonly #ctx: RoundRobinContext
-  readonly #keepalive: Keepalive
+  readonly #ctx: StoreClientContext
+  readonly #failsOverAtOnce: boolean
+  readonly #members = new Map<StoreRef, Member>()
   readonly #nextIndexes = new Map<string, number>()
-  readonly #silences = new Map<StoreRef, Silence>()
-  readonly #lastResponseMs = new Map<StoreRef, number>()
-  readonly #reconnecting = new Set<StoreRef>()
 
-  constructor(ctx: RoundRobinContext, keepalive: Keepalive) {
+  /** With `failsOverAtOnce`, all resources leave a silent member when the first request to it times out. */
+  constructor(ctx: StoreClientContext, failsOverAtOnce: boolean) {
     this.#ctx = ctx
-    this.#keepalive = keepalive
+    this.#failsOverAtOnce = failsOverAtOnce
+  }
+
+  connectionTo(store: StoreRef): StoreConnection {
+    return this.#memberOf(store).connection
   }
 
   /**
    * Returns the member whose turn it is to serve this key, or the one after `failed` if the request is repeated.
    */
   pick(stores: readonly StoreRef[], key: string, failed: StoreRef | undefined): StoreRef {
+    if (stores.length === 1) return stores[0] as StoreRef
     const resource = resourceOf(key)
     const members = this.#connectedOrAll(stores, resource)
     const failedIndex = failed === undefined ? -1 : members.indexOf(failed)
@@ -69,21 +68,48 @@ export class RoundRobin {
 
   /**
    * A member without a leader rejects a request at once. etcd keeps it until there is a leader or the request times
-   * out, so we repeat it for that long.
+   * out, so we repeat it for that long. `timeoutMs` stands for etcd's own timeout, which a silent member does not
+   * report.
    */
-  *send<T>(store: StoreRef, key: string, timeoutMs: number, send: SendToStore<T>): Flow<Outcome<T>> {
+  *send<T>(
+    store: StoreRef,
+    key: string,
+    timeoutMs: number,
+    deadlineMs: number,
+    send: SendToStore<T>
+  ): Flow<Outcome<T>> {
     const resource = resourceOf(key)
+    const member = this.#memberOf(store)
     const { nowMs } = this.#ctx
-    const closedMs = this.#closedMsOf(store, resource)
-    const untilMs = closedMs > nowMs ? Math.min(nowMs + timeoutMs, closedMs) : nowMs + timeoutMs
+    const closedMs = closedMsOf(member, resource)
+    const untilMs = Math.min(nowMs + timeoutMs, deadlineMs, closedMs > nowMs ? closedMs : neverMs)
     for (let pollMs = leaderPollMs.min; ; pollMs = Math.min(2 * pollMs, leaderPollMs.max)) {
       const sentMs = this.#ctx.nowMs
-      const outcome = yield* send(store, Math.max(1, untilMs - sentMs))
-      if (isTimeout(outcome)) this.#recordSilence(store, resource, sentMs)
-      else this.#recordResponse(store)
+      closeUnlessHeard(member, resource, sentMs, sentMs + keepalive.keepaliveTimeoutMs)
+      const outcome = yield* send(member.connection, Math.max(1, untilMs - sentMs))
+      if (isTimeout(outcome)) yield* this.#awaitClose(member, resource, sentMs, deadlineMs)
+      else if (!outcome.ok && member.connection.state === 'closed') member.closings.clear() // It is dead, not silent.
       if (!lacksLeader(outcome) || untilMs - this.#ctx.nowMs < 2 * leaderPollMs.max) return outcome
       yield* sleep('monotonic', pollMs)
     }
+  }
+
+  *#awaitClose(member: Member, resource: string, sentMs: number, deadlineMs: number): Flow<void> {
+    if (member.connection.heardMs >= sentMs) return // The member is only slow.
+    if (this.#failsOverAtOnce) return closeUnlessHeard(member, allResources, sentMs, this.#ctx.nowMs)
+    const waitMs =
+      Math.min(closedMsOf(member, resource), sentMs + keepalive.keepaliveTimeoutMs, deadlineMs) - this.#ctx.nowMs
+    if (waitMs > 0) yield* sleep('monotonic', waitMs)
+  }
+
+  #memberOf(store: StoreRef): Member {
+    const existing = this.#members.get(store)
+    if (existing !== undefined) return existing
+    const onGivenUp = (): void => closeUnlessHeard(member, allResources, this.#ctx.nowMs, this.#ctx.nowMs)
+    const connection = new Connection(this.#ctx, store, keepalive, onGivenUp)
+    const member: Member = { connection, closings: new Map(), isReconnecting: false }
+    this.#members.set(store, member)
+    return member
   }
 
   #takeTurn(resource: string, memberCount: number): number {
@@ -95,45 +121,34 @@ export class RoundRobin {
 
   /** If no member is connected, a request is the attempt to reconnect. */
   #connectedOrAll(stores: readonly StoreRef[], resource: string): readonly StoreRef[] {
-    if (this.#silences.size === 0) return stores
-    const connected = stores.filter(store => this.#ctx.nowMs < this.#closedMsOf(store, resource))
-    for (const store of stores) if (!connected.includes(store)) this.#startReconnecting(store)
+    const { nowMs } = this.#ctx
+    const connected = stores.filter(store => nowMs < closedMsOf(this.#memberOf(store), resource))
+    if (connected.length === stores.length) return stores
+    for (const store of stores) if (!connected.includes(store)) this.#ctx.run(reconnect(this.#memberOf(store)))
     return connected.length === 0 ? stores : connected
   }
+}
 
-  #closedMsOf(store: StoreRef, resource: string): number {
-    const silence = this.#silences.get(store)
-    return silence?.closedMs.get(resource) ?? silence?.allClosedMs ?? Number.POSITIVE_INFINITY
-  }
+function* reconnect(member: Member): Flow<void> {
+  if (member.isReconnecting) return
+  member.isReconnecting = true
+  yield* member.connection.connect()
+  if (member.connection.state !== 'givenUp') member.closings.clear()
+  member.isReconnecting = false
+}
 
-  #recordSilence(store: StoreRef, resource: string, sentMs: number): void {
-    if ((this.#lastResponseMs.get(store) ?? Number.NEGATIVE_INFINITY) > sentMs) return // The member is only slow.
-    const { keepaliveMs, keepaliveTimeoutMs } = this.#keepalive
-    const silence = this.#silences.get(store) ?? {
-      allClosedMs: sentMs + keepaliveMs + keepaliveTimeoutMs,
-      closedMs: new Map()
-    }
-    this.#silences.set(store, silence)
-    if (silence.closedMs.size >= resourcesMax) return
-    silence.closedMs.set(resource, Math.min(this.#closedMsOf(store, resource), sentMs + keepaliveTimeoutMs))
-  }
+function ownClosedMsOf({ connection, closings }: Member, resource: string): number {
+  const closing = closings.get(resource)
+  return closing === undefined || connection.heardMs >= closing.sentMs ? neverMs : closing.atMs
+}
 
-  #recordResponse(store: StoreRef): void {
-    this.#silences.delete(store)
-    this.#lastResponseMs.set(store, this.#ctx.nowMs)
-  }
+const closedMsOf = (member: Member, resource: string): number =>
+  Math.min(ownClosedMsOf(member, resource), ownClosedMsOf(member, allResources))
 
-  #startReconnecting(store: StoreRef): void {
-    if (this.#reconnecting.has(store)) return
-    this.#reconnecting.add(store)
-    this.#ctx.run(this.#reconnect(store))
-  }
-
-  *#reconnect(store: StoreRef): Flow<void> {
-    const outcome = yield* ask(store as string as Ref<MemberProtocol>, reconnectTimeoutMs, 'status')
-    if (!isTimeout(outcome)) this.#recordResponse(store)
-    this.#reconnecting.delete(store)
-  }
+function closeUnlessHeard(member: Member, resource: string, sentMs: number, atMs: number): void {
+  if (ownClosedMsOf(member, resource) <= atMs) return
+  if (member.closings.size >= resourcesMax) member.closings.clear()
+  member.closings.set(resource, { sentMs, atMs })
 }
 
 const isTimeout = (outcome: Outcome<unknown>): boolean => !outcome.ok && outcome.error.code === 'timeout'

@@ -2,15 +2,14 @@
 //
 // - A definite failure is retried on the next member until the deadline, unless its code is in `nonRetryableCodes`. A
 //   read is also retried after an indefinite failure.
-// - A transaction with an unknown outcome is resent only if the caller marks it as repeatable. A compare-and-swap is
-//   repeatable, because at most one attempt takes effect.
+// - A transaction with an unknown outcome is resent only if the caller marks it as repeatable.
 // - Objects are encrypted and decrypted here (see encryption/), and large ones are compressed before they are sent
 //   (lib/runtime/std/compressed-value.ts).
 // - If membership can change, the client rediscovers the members after all of them have failed.
 // - Requests take turns among the members (see round-robin.ts). A watch stays with one member until that fails.
 // - Once the store is found to have been restored from a backup, every request fails.
 
-import { ask, type Failure, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
+import { type Failure, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
 import { packValue } from '../../../runtime/std/index.js'
 import type {
   StoreEvent,
@@ -27,7 +26,7 @@ import type {
 import { electionTimeoutMsDefault, requestTimeoutMsOf } from '../../../store/storage/index.js'
 import { errors } from '../../object/index.js'
 import type { EncryptionTransformer } from './encryption/encryption-transformer.js'
-import { type Keepalive, keepaliveDefaults, RoundRobin, type SendToStore } from './round-robin.js'
+import { RoundRobin, type SendToStore, type StoreClientContext, type StoreConnection } from './round-robin.js'
 
 /** These failures depend on the request or on the state of the whole store, so trying another member would not help. */
 const nonRetryableCodes = new Set([
@@ -45,8 +44,6 @@ const nonRetryableCodes = new Set([
   ...['request too large', 'too many ops', 'duplicate key', 'empty key', 'key not found', 'lease not found']
 ])
 
-/** A lost request to the only member is resent after this time, as TCP would resend it. */
-const retransmitAfterMs = 1_000
 /** The wait before a request is resent doubles in each round up to this limit, because all members may be slow. */
 const resendAfterMsMax = 8_000
 const retryDelayMs = 10
@@ -56,11 +53,6 @@ const retryDelayMsMax = 200
 const pageKeys = 2000
 const pageBytes = 8 << 20
 
-interface StoreClientContext {
-  readonly nowMs: number
-  run(flow: Flow<void>): void
-}
-
 interface KeyRange {
   readonly key: string
   readonly end: string
@@ -69,10 +61,10 @@ interface KeyRange {
 /** Discovers the store's current members. Returns an empty list if they are unknown. */
 export type FindStores = () => Flow<readonly StoreRef[]>
 
-export interface StoreClientTiming extends Keepalive {
+export interface StoreClientTiming {
   /** The store's election timeout, from which etcd derives how long a request may wait at a member. */
   readonly electionTimeoutMs: number
-  /** A request that is safe to resend goes to the next member after this time. By default it waits like any other. */
+  /** If set, a request that is safe to resend goes to the next member after this time, and a silent member is left. */
   readonly resendAfterMs: number
 }
 
@@ -99,7 +91,7 @@ export class StoreClient {
   #isDiscovering = false
   readonly #roundRobin: RoundRobin
   readonly #requestTimeoutMs: number
-  readonly #resendAfterMs: number
+  readonly #resendAfterMs: number | undefined
 
   constructor(stores: readonly StoreRef[], ctx: StoreClientContext, options: StoreClientOptions = {}) {
     const { find, transformer, timing = {} } = options
@@ -107,9 +99,9 @@ export class StoreClient {
     this.#stores = stores
     this.#ctx = ctx
     this.#find = find
-    this.#roundRobin = new RoundRobin(ctx, { ...keepaliveDefaults, ...timing })
+    this.#roundRobin = new RoundRobin(ctx, timing.resendAfterMs !== undefined)
     this.#requestTimeoutMs = requestTimeoutMsOf(timing.electionTimeoutMs ?? electionTimeoutMsDefault)
-    this.#resendAfterMs = timing.resendAfterMs ?? this.#requestTimeoutMs
+    this.#resendAfterMs = timing.resendAfterMs
   }
 
   /**
@@ -124,9 +116,18 @@ export class StoreClient {
     return this.#stores.length > 1
   }
 
+  /** Whether a client's update may be resent after an unknown outcome. Upstream fails it. */
+  get resendsUpdates(): boolean {
+    return this.#resendAfterMs !== undefined
+  }
+
   /** The member that serves watches. */
   get current(): StoreRef {
     return this.#stores[this.#currentIndex % this.#stores.length] as StoreRef
+  }
+
+  connectionTo(store: StoreRef): StoreConnection {
+    return this.#roundRobin.connectionTo(store)
   }
 
   /** Moves watches to the next member if `failed` is still the current one. */
@@ -142,8 +143,14 @@ export class StoreClient {
     this.#ctx.run(this.#rediscoverMembers(this.#find))
   }
 
-  *#attempt<T>(store: StoreRef, key: string, timeoutMs: number, send: SendToStore<T>): Flow<Outcome<T>> {
-    const outcome = yield* this.#roundRobin.send(store, key, timeoutMs, send)
+  *#attempt<T>(
+    store: StoreRef,
+    key: string,
+    timeoutMs: number,
+    deadlineMs: number,
+    send: SendToStore<T>
+  ): Flow<Outcome<T>> {
+    const outcome = yield* this.#roundRobin.send(store, key, timeoutMs, deadlineMs, send)
     if (!outcome.ok && outcome.error.code === 'timeout') this.failOver(store)
     return outcome
   }
@@ -173,7 +180,7 @@ export class StoreClient {
   /** Like `range`, but does not decrypt the values. */
   *rawRange(query: StoreRange, deadlineMs: number): Flow<Outcome<StoreRangeResponse>> {
     const page = query.end === undefined ? query : { ...query, bytesMax: pageBytes }
-    return yield* this.#read(query.key, deadlineMs, (store, timeoutMs) => ask(store, timeoutMs, 'range', page))
+    return yield* this.#read(query.key, deadlineMs, (store, timeoutMs) => store.ask(timeoutMs, 'range', page))
   }
 
   *#decryptOrThrow(kvs: readonly StoreKeyValue[], isList: boolean): Flow<readonly StoreKeyValue[]> {
@@ -216,7 +223,7 @@ export class StoreClient {
 
   /** `prefix` names the resource for which the revision is needed, if there is one. */
   *revision(deadlineMs: number, prefix = ''): Flow<Outcome<{ readonly revision: number }>> {
-    return yield* this.#read(prefix, deadlineMs, (store, timeoutMs) => ask(store, timeoutMs, 'revision'))
+    return yield* this.#read(prefix, deadlineMs, (store, timeoutMs) => store.ask(timeoutMs, 'revision', undefined))
   }
 
   /** Decrypts the events of a watch, and drops those that cannot be decrypted. */
@@ -250,13 +257,13 @@ export class StoreClient {
     const { compares, failure, mayUseReserve = false } = txn
     const encrypted: StoreTxn = { compares, success: success.map(packedOp), failure, packed: true, mayUseReserve }
     const key = keyOf(success[0])
-    const send: SendToStore<StoreTxnResponse> = (store, timeoutMs) => ask(store, timeoutMs, 'txn', encrypted)
+    const send: SendToStore<StoreTxnResponse> = (store, timeoutMs) => store.ask(timeoutMs, 'txn', encrypted)
     let store: StoreRef | undefined
     for (let tries = 1; ; tries++) {
       if (this.restored !== undefined) return { outcome: { ok: false, error: this.restored }, uncertain }
-      const timeoutMs = repeatable ? this.#attemptTimeoutMs(tries, deadlineMs) : this.#onlyAttemptTimeoutMs(deadlineMs)
+      const timeoutMs = this.#attemptTimeoutMs(tries, repeatable)
       store = this.#roundRobin.pick(this.#stores, key, store)
-      const outcome = yield* this.#attempt(store, key, timeoutMs, send)
+      const outcome = yield* this.#attempt(store, key, timeoutMs, deadlineMs, send)
       if (outcome.ok) {
         const { succeeded, revision } = outcome.value
         return {
@@ -286,23 +293,24 @@ export class StoreClient {
     for (let tries = 1; ; tries++) {
       if (this.restored !== undefined) return { ok: false, error: this.restored }
       store = this.#roundRobin.pick(this.#stores, key, store)
-      const outcome: Outcome<T> = yield* this.#attempt(store, key, this.#attemptTimeoutMs(tries, deadlineMs), send)
+      const outcome: Outcome<T> = yield* this.#attempt(
+        store,
+        key,
+        this.#attemptTimeoutMs(tries, true),
+        deadlineMs,
+        send
+      )
       if (outcome.ok || nonRetryableCodes.has(outcome.error.code)) return outcome
       if (!(yield* this.#backOff(tries, deadlineMs))) return outcome
     }
   }
 
-  #attemptTimeoutMs(tries: number, deadlineMs: number): number {
-    const rounds = Math.floor((tries - 1) / this.#stores.length)
-    const firstMs = this.hasSeveralMembers ? this.#resendAfterMs : retransmitAfterMs
-    const timeoutMs = Math.max(firstMs, Math.min(firstMs * 2 ** rounds, resendAfterMsMax))
-    return Math.max(1, Math.min(timeoutMs, deadlineMs - this.#ctx.nowMs))
-  }
-
   /** If there is no other member to switch to afterwards, the attempt gets all the remaining time. */
-  #onlyAttemptTimeoutMs(deadlineMs: number): number {
-    const remainingMs = Math.max(1, deadlineMs - this.#ctx.nowMs)
-    return this.hasSeveralMembers ? Math.min(this.#requestTimeoutMs, remainingMs) : remainingMs
+  #attemptTimeoutMs(tries: number, mayResend: boolean): number {
+    if (!this.hasSeveralMembers) return Number.POSITIVE_INFINITY
+    if (!mayResend || this.#resendAfterMs === undefined) return this.#requestTimeoutMs
+    const rounds = Math.floor((tries - 1) / this.#stores.length)
+    return Math.min(this.#resendAfterMs * 2 ** rounds, resendAfterMsMax)
   }
 
   /** Sleeps only after every member has been tried. Returns false if the deadline has passed. */

@@ -118,7 +118,7 @@ function* commitTxn(storage: Storage, call: ResourceCall, request: ObjectWrite):
   const { outcome, uncertain } = yield* storage.store.txn(
     { compares, success, failure, mayUseReserve },
     call.deadlineMs,
-    expectedRevision !== 0
+    expectedRevision !== 0 && storage.store.resendsUpdates
   )
   const operation = value === undefined ? 'delete' : expectedRevision === 0 ? 'create' : 'update'
   storage.metrics.recordStoreRequest(operation, call.resource, storage.ctx.nowMs - startMs)

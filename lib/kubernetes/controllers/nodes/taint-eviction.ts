@@ -128,7 +128,7 @@ export class TaintEvictionController {
   /** Makes one attempt. Returns the failure, if there is one. */
   *#evict({ metadata }: PendingEviction): Flow<Failure | undefined> {
     const client = this.#client
-    const found = yield* client.get(resources.pods, metadata, { failsFast: true })
+    const found = yield* client.get(resources.pods, metadata)
     if (!found.ok) return found.error.reason === 'NotFound' ? undefined : found.error
     const pod = found.value
     if (pod.metadata.uid !== metadata.uid) return undefined

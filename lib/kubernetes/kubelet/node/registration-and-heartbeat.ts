@@ -328,15 +328,9 @@ export class NodeAgent {
     const { name } = this.#options.facts
     const spec = { holderIdentity: name, leaseDurationSeconds, renewTime: formatMicroTime(this.#ctx.clusterMs) }
     const leaseKey = { namespace: leaseNamespace, name }
-    // As in upstream, a renewal times out after at most one period, because another API server may respond to the next
-    // attempt.
+    // As upstream, a renewal times out after at most one period.
     const timeoutMs = Math.min(leaseTimeoutMs, this.#options.leaseRenewMs)
-    const renewal = this.#client.patch(
-      resources.leases,
-      leaseKey,
-      { spec },
-      { timeoutMs, responseFields: [], retransmits: true }
-    )
+    const renewal = this.#client.patch(resources.leases, leaseKey, { spec }, { timeoutMs, responseFields: [] })
     const renewed = yield* this.#heartbeats.send('could not renew its Lease', renewal)
     if (renewed.ok || !isNotFound(renewed)) return renewed.ok
     // A Lease that has disappeared may have been collected with its Node. As upstream, none is created without an

@@ -182,14 +182,14 @@ export class StatusQueue {
     const { uid } = owner
     const { namespace, name } = owner.pod.metadata
     const target = { namespace, name }
-    let result = yield* this.#client.get(resources.pods, target, { failsFast: true })
+    let result = yield* this.#client.get(resources.pods, target)
     if (!result.ok) return result.error
     // Another pod may have taken the name.
     if (result.value.metadata.uid !== uid) return void this.forget(owner)
     const changes = patchOf(result.value, status)
     if (changes !== undefined) {
       this.#ctx.attribution = why
-      const options = { type: 'strategic', subresource: 'status', responseFields: [], failsFast: true } as const
+      const options = { type: 'strategic', subresource: 'status', responseFields: [] } as const
       result = yield* this.#client.patch(resources.pods, target, { metadata: { uid }, status: changes }, options)
       if (!result.ok) return result.error
       owner.history.statusWritten(why, status)

@@ -31,8 +31,7 @@ const kinds: readonly EnvelopeKind[] = [
   'stop',
   'monitor',
   'demonitor',
-  'down',
-  'ping'
+  'down'
 ]
 const codes = new Map(kinds.map((kind, code) => [kind, code]))
 const fieldsPerEnvelope = 9

@@ -1,18 +1,15 @@
 // Represents the faults of all links between machines, in the form that is passed to threads and their I/O ports.
 
-import type { LinkCondition } from '../../actor/index.js'
+import type { LinkCondition, LinkTransport } from '../../actor/index.js'
 
-/**
- * Faults between machines, keyed by `from>to`. A cut silently drops messages. A slow link delays them by the given
- * milliseconds.
- */
+/** Faults between machines, keyed by `from>to`. A slow link delays messages by the given milliseconds. */
 export interface NetworkFaults {
   readonly cut: readonly string[]
   readonly slowMs: Readonly<Record<string, number>>
   /** The remaining conditions of each link, such as jitter, loss, duplication and reordering. */
   readonly noise?: Readonly<Record<string, Omit<LinkCondition, 'cut' | 'delayMs'>>>
-  /** The links that lose the actors' messages too (see `stalledLinksOf`). I/O ports model TCP and UDP themselves. */
-  readonly stalled?: readonly string[]
+  /** If set, actors' messages are datagrams. I/O ports model TCP and UDP themselves. */
+  readonly sendsDatagrams?: true
 }
 
 export const noFaults: NetworkFaults = { cut: [], slowMs: {} }
@@ -23,7 +20,7 @@ export const noFaults: NetworkFaults = { cut: [], slowMs: {} }
  */
 export function networkFaultsOf(
   links: Readonly<Record<string, LinkCondition>>,
-  stalled: readonly string[] = []
+  transport: LinkTransport = 'connections'
 ): NetworkFaults {
   const all = Object.entries(links)
   if (all.length === 0) return noFaults
@@ -37,7 +34,7 @@ export function networkFaultsOf(
         Object.keys(noise).length > 0 ? [[linkKey, noise]] : []
       )
     ),
-    ...(stalled.length > 0 && { stalled })
+    ...(transport === 'datagrams' && { sendsDatagrams: true })
   }
 }
 

@@ -5,25 +5,18 @@
 // looked up. Undeliverable envelopes are reported to `NetworkEvents`. Only an injected fault drops them silently.
 
 import type { Activity, Envelope } from '../../actor/index.js'
-import { seededRandom } from '../../std/index.js'
-import type { Scheduler } from '../clocks/host-timers.js'
 import type { ThreadDirectory } from '../control-protocol.js'
-import { FaultyLinks, type FaultyLinkTransport } from './faulty-links.js'
+import { FaultyWires, type WireEvents } from './faulty-wires.js'
 import { FlushPolicy } from './flush-policy.js'
 import { Link, type LinkEvents, type LinkSide } from './link.js'
 import { linkConditionsOf, type NetworkFaults, noFaults } from './network-faults.js'
 
-export interface NetworkEvents extends Scheduler {
+export interface NetworkEvents extends WireEvents {
   readonly dispatcher: { isRunning(address: string): boolean }
-  /** Delivers an envelope that has passed through a faulty link to a receiver in this thread. */
-  accept(envelope: Envelope): void
   received(envelopes: Envelope[]): void
   pending(): void
   /** Called when the route lookup finds that the receiver is in this thread (true) or is not running (false). */
   handleNotRemote(envelope: Envelope, isLocal: boolean): void
-  handleRejected(envelope: Envelope): void
-  /** Called when a fault has dropped an envelope between machines. */
-  handleDropped(envelope: Envelope, isRandom: boolean): void
   unsendable(envelope: Envelope, error: unknown): void
   handleActorsLost(addresses: readonly string[], reason: string): void
 }
@@ -48,22 +41,23 @@ export class ThreadNetwork implements LinkEvents {
   readonly #linkWaiters = new Map<number, (() => void)[]>()
   /** The ordinals of the threads whose link has closed. Ordinals are never reused. */
   readonly #closedPeers = new Set<number>()
-  readonly #seed: number
-  #faultyLinks: FaultyLinks | undefined // This exists only while a link has a fault or envelopes are still delayed.
+  readonly #wires: FaultyWires
 
   constructor(
     { ordinal, directory, seed }: { ordinal: number; directory: ThreadDirectory; seed: number },
     events: NetworkEvents
   ) {
-    this.#seed = seed
     this.#ordinal = ordinal
     this.#directory = directory
     this.#events = events
+    const isRunning = async (address: string): Promise<boolean> =>
+      (await directory.route(ordinal, address).catch(() => null)) !== null
+    this.#wires = new FaultyWires(events, { send: envelope => this.#sendAfterFaults(envelope), isRunning }, seed)
   }
 
   /** Whether no outgoing envelope is waiting for a route or delayed by a fault. */
   get isIdle(): boolean {
-    return this.#awaitingRoute.size === 0 && this.#faultyLinks?.isIdle !== false
+    return this.#awaitingRoute.size === 0 && this.#wires.isIdle
   }
 
   get isAwaitingRoute(): boolean {
@@ -74,13 +68,13 @@ export class ThreadNetwork implements LinkEvents {
    * Reports incoming and delayed outgoing messages as activity. Messages held by a cut link may wait forever, so they
    * do not count.
    */
-  get activity(): Pick<Activity, 'isMoving' | 'waits'> {
-    const waits = (this.#faultyLinks?.delayedLinks ?? []).map(linkKey => ({
+  get activity(): Pick<Activity, 'isMoving' | 'waits' | 'isBackingOff'> {
+    const waits = this.#wires.delayedLinks.map(linkKey => ({
       address: `the link ${linkKey}`,
       name: '',
       delayMs: 0
     }))
-    return { isMoving: this.hasIncoming || this.isAwaitingRoute, waits }
+    return { isMoving: this.hasIncoming || this.isAwaitingRoute, waits, isBackingOff: this.#wires.links.isBackingOff }
   }
 
   /**
@@ -88,12 +82,18 @@ export class ThreadNetwork implements LinkEvents {
    * thread.
    */
   get shouldDivert(): ((envelope: Envelope) => boolean) | undefined {
-    return this.#faultyLinks?.affects
+    return this.#wires.isActive ? this.#wires.affects : undefined
   }
 
   /** Sends an envelope. Returns false if the link or the queue for its route is full. */
   send(envelope: Envelope): boolean {
-    return this.#faultyLinks?.affects(envelope) === true ? this.#faultyLinks.send(envelope) : this.#sendNow(envelope)
+    if (!this.#wires.isActive || !this.#wires.affects(envelope)) return this.#sendNow(envelope)
+    this.#wires.send(envelope)
+    return true
+  }
+
+  skipBackOffs(): void {
+    this.#wires.links.skipBackOffs()
   }
 
   /** Whether any link has an incoming batch that has not been consumed yet. */
@@ -114,18 +114,11 @@ export class ThreadNetwork implements LinkEvents {
   }
 
   setFaults(faults: NetworkFaults): void {
-    const links = linkConditionsOf(faults)
-    this.faults = links.size === 0 ? noFaults : faults
-    this.#faultyLinks ??= new FaultyLinks(
-      this.#createTransport(),
-      seededRandom((this.#seed + this.#ordinal) >>> 0),
-      this.#events
-    )
-    this.#faultyLinks.set(links, faults.stalled)
+    this.faults = linkConditionsOf(faults).size === 0 ? noFaults : faults
+    this.#wires.set(faults)
   }
 
   close(): void {
-    this.#faultyLinks?.close()
     for (const link of this.#links.values()) link.close()
   }
 
@@ -143,7 +136,7 @@ export class ThreadNetwork implements LinkEvents {
         if (this.#routes.get(from) !== link) this.#addRoute(from, link)
       }
     }
-    this.#events.received(this.#faultyLinks === undefined ? envelopes : envelopes.filter(this.#faultyLinks.admits))
+    this.#events.received(this.#wires.isActive ? envelopes.filter(this.#wires.admits) : envelopes)
   }
 
   pending(): void {
@@ -165,7 +158,9 @@ export class ThreadNetwork implements LinkEvents {
       if (!this.#awaitingRoute.has(address)) this.#awaitingRoute.set(address, [])
     }
     const reportLost = (addresses: readonly string[], reason: string): void => {
-      this.#events.handleActorsLost([...new Set([...routedAddresses, ...addresses])], reason)
+      const lost = [...new Set([...routedAddresses, ...addresses])]
+      this.#wires.links.handleActorsLost(lost)
+      this.#events.handleActorsLost(lost, reason)
       for (const address of routedAddresses) void this.#findRoute(address)
     }
     this.#directory.epitaph(link.peer).then(
@@ -176,21 +171,11 @@ export class ThreadNetwork implements LinkEvents {
 
   // Private methods ---------------------------------------------------------------------------------
 
-  #createTransport(): FaultyLinkTransport {
-    const events = this.#events
-    return {
-      send: envelope => {
-        if (!events.dispatcher.isRunning(envelope.to)) return this.#sendNow(envelope)
-        events.accept(envelope)
-        return true
-      },
-      onRejected: envelope => events.handleRejected(envelope),
-      onLost: (envelope, isRandom) => events.handleDropped(envelope, isRandom),
-      isRunning: async address => (await this.#directory.route(this.#ordinal, address).catch(() => null)) !== null,
-      onHealed: () => {
-        this.#faultyLinks = undefined
-      }
-    }
+  #sendAfterFaults(envelope: Envelope): boolean {
+    if (!this.#events.dispatcher.isRunning(envelope.to)) return this.#sendNow(envelope)
+    this.#wires.links.handleArrival(envelope)
+    this.#events.accept(envelope)
+    return true
   }
 
   #sendNow(envelope: Envelope): boolean {

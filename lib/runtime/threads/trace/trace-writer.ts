@@ -62,7 +62,7 @@ export const TraceOp = {
 
 export const envelopeKinds: readonly EnvelopeKind[] = [
   ...(['tell', 'ask', 'open', 'answer', 'failure', 'cancel', 'opened', 'items'] as const),
-  ...(['end', 'credit', 'stop', 'monitor', 'demonitor', 'down', 'lost', 'ping'] as const)
+  ...(['end', 'credit', 'stop', 'monitor', 'demonitor', 'down', 'lost'] as const)
 ]
 /** Whether this kind is recorded with its message name. Other kinds are recorded with their request number. */
 export const hasMessageName = (code: number): boolean => code < 3

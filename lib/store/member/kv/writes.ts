@@ -1,16 +1,25 @@
 // Every client write starts here. A follower forwards it to the leader, once. The leader checks disk space, quota and
 // load, and then queues it as a proposal. Permissions are checked later, when the command is applied.
 
-import { ask, type DeferredReply, type Flow, type Rejection, reject } from '../../../runtime/actor/index.js'
+import {
+  ask,
+  type DeferredReply,
+  type Flow,
+  type Outcome,
+  type Rejection,
+  reject,
+  sleep
+} from '../../../runtime/actor/index.js'
 import type { Caller } from '../../auth/index.js'
 import type { Command, Op, OpResult, RangeOp, Txn } from '../../mvcc/index.js'
-import type { StoreCaller } from '../../storage/index.js'
+import { requestTimeoutMsOf, type StoreCaller } from '../../storage/index.js'
 import type { AccessControl } from '../auth/access-control.js'
 import { toAuthResponse } from '../auth/responses.js'
+import { electionTimeoutMsOf, type MemberConfig } from '../config.js'
 import { forwardToLeader } from '../consensus/forwarding.js'
 import type { Proposals } from '../consensus/proposals.js'
 import type { RaftView } from '../consensus/read-only-raft-interface.js'
-import type { ContextFor, HandlerResult, RequestContext, ResultFor } from '../context.js'
+import type { ContextFor, HandlerResult, MemberRef, RequestContext, ResultFor } from '../context.js'
 import type { BackendCommits } from '../disk/backend-commits.js'
 import type { FullDisks } from '../disk/full-disks.js'
 import type { CommandResponse, Proposal } from '../protocol.js'
@@ -20,6 +29,7 @@ import { toCommandResponse } from './convert-requests-and-results.js'
 import type { Quota } from './quota.js'
 
 interface Dependencies {
+  readonly config: MemberConfig
   readonly raft: RaftView
   readonly stateMachine: StateMachineView
   readonly access: Pick<AccessControl, 'authenticate'>
@@ -32,6 +42,8 @@ interface Dependencies {
 const pendingMax = 100_000
 /** The leader accepts these commands even when disks are full, because they are needed to recover from that state. */
 const allowedWhenFull: ReadonlySet<Command['type']> = new Set(['compact', 'alarm'])
+const deadLeaderCodes: readonly string[] = ['unreachable', 'down']
+const droppedWriteMessage = 'etcdserver: request timed out, possibly due to previous leader failure'
 const noOps: readonly Op[] = []
 
 export class Writes {
@@ -70,9 +82,17 @@ export class Writes {
   ): Flow<CommandResponse | Rejection> {
     const { raft, backend } = this.#deps
     const proposal = caller === undefined ? command : { ...command, by: caller }
-    const response = yield* forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'propose', proposal))
+    const response = yield* forwardToLeader(raft, leader => this.#propose(leader, proposal, ctx.leftMs))
     yield* backend.awaitCommit()
     return response
+  }
+
+  *#propose(leader: MemberRef, proposal: Proposal, timeoutMs: number): Flow<Outcome<CommandResponse>> {
+    const { config } = this.#deps
+    const outcome = yield* ask(leader, timeoutMs, 'propose', proposal)
+    if (outcome.ok || config.reportsDeadLeader === true || !deadLeaderCodes.includes(outcome.error.code)) return outcome
+    yield* sleep('monotonic', requestTimeoutMsOf(electionTimeoutMsOf(config)))
+    return { ok: false, error: { code: 'timeout', definite: false, detail: droppedWriteMessage } }
   }
 
   #admit<V extends CommandResponse>(

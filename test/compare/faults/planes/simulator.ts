@@ -3,7 +3,6 @@
 
 import { setImmediate as drainPromises } from 'node:timers/promises'
 import { decodeWatchEvents } from '../../../../lib/kubernetes/client/index.js'
-import { pingPath } from '../../../../lib/kubernetes/names/index.js'
 import { ask, open } from '../../../../lib/runtime/actor/index.js'
 import { Cluster } from '../../../simulation/simulated-cluster.js'
 import { configOf, faultOf, healingOf, placeLeaders, startPausedServer } from './kabuki.js'
@@ -73,7 +72,7 @@ export class SimulatedPlane implements Plane {
       world.client.run(function* () {
         // This stands for the TLS handshake. A client that gives up during it has sent no request.
         if (method !== 'GET')
-          yield* ask(addressOf(server), messageTimeoutMs, 'request', { method: 'GET', path: pingPath })
+          yield* ask(addressOf(server), messageTimeoutMs, 'request', { method: 'GET', path: '/livez?exclude=etcd' })
         if (world.nowMs >= endMs) return
         const outcome = yield* ask(addressOf(server), messageTimeoutMs, 'request', { method, path, ...content })
         if (outcome.ok) respond({ status: outcome.value.status, text: Buffer.from(outcome.value.body).toString() })

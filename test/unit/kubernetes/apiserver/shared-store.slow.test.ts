@@ -8,7 +8,7 @@ import type { ServerProtocol } from '../../../../lib/kubernetes/apiserver/index.
 import type { ApiRequest } from '../../../../lib/kubernetes/client/index.js'
 import { formatMicroTime } from '../../../../lib/kubernetes/object/index.js'
 import { ask, type Flow, open, type Ref } from '../../../../lib/runtime/actor/index.js'
-import { setLinkConditions, World } from '../../../../lib/runtime/sim/index.js'
+import { World } from '../../../../lib/runtime/sim/index.js'
 import { MemoryStore, memberActor } from './fixture-store.js'
 
 const resources = new Map([
@@ -73,7 +73,7 @@ class Servers {
   link(fault: 'cut' | 'heal', ...indexes: number[]): void {
     for (const link of indexes.flatMap(index => [`m${index}>etcd`, `etcd>m${index}`]))
       this.#links[link] = { cut: fault === 'cut' }
-    setLinkConditions(this.world, this.#links)
+    this.world.network.setConditions(this.#links)
   }
 }
 

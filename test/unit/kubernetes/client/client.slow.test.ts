@@ -79,7 +79,7 @@ t.test('the client fails over from a dead API server immediately and stays with 
     const client = new ApiClient(ctx, { apiservers })
     const first = yield* client.create(resources.configMaps, configMap('a'))
     const tookMs = ctx.nowMs
-    return { first, tookMs, apiserver: client.apiserver }
+    return { first, tookMs, apiserver: client.connection.apiserver }
   })
   t.ok(world.runUntil(() => pending.done, 5000))
   t.equal(pending.value?.first.ok, true)
@@ -362,8 +362,8 @@ t.test('a metadata-only informer lists in pages and fails over from a paused API
   )
   world.client.tell('control-1/apiserver' as Ref<{ changed(): void }>, 'changed')
   t.ok(
-    world.runUntil(() => informer?.store.get('default/late') !== undefined, world.nowMs + 25_000),
-    'after an idle period, the informer probes the server and switches to the other one'
+    world.runUntil(() => informer?.store.get('default/late') !== undefined, world.nowMs + 50_000),
+    'the connection is given up after 45 s, and the informer lists at the other server'
   )
 })
 

@@ -53,15 +53,30 @@ export const faultCases: readonly SemanticsCase[] = [
     }
   },
   {
-    name: 'a stalled link loses messages until the opposite link is healed',
+    name: 'a connection delivers each message once and in order, whatever the link does to its packets',
     async run(t, h) {
       await h.start(a)
       await h.start(b)
-      await h.setLinks({ 'm2>m1': { cut: true } }, ['m1>m2'])
-      await play(h, a, { do: 'tell', to: b, text: 'stalled' })
-      await h.setLinks({})
+      await playAndFlush(h, a, b)
+      await h.setLinks({ 'm1>m2': { loss: 0.2, duplicate: 1, reorder: 0.5, jitterMs: 5 } }, 'connections')
+      await play(h, a, { do: 'tell', to: b, text: 'n#', times: 100 })
+      await h.setLinks({}, 'connections')
+      await playAndFlush(h, a, b)
+      t.strictSame(loggedTexts(h, b), numbered(100))
+    }
+  },
+  {
+    name: 'a connection holds its messages until the opposite link is healed',
+    async run(t, h) {
+      await h.start(a)
+      await h.start(b)
+      await h.setLinks({ 'm2>m1': { cut: true } }, 'connections')
+      await play(h, a, { do: 'tell', to: b, text: 'held' })
+      await h.pass(30)
+      t.strictSame(loggedTexts(h, b), [])
+      await h.setLinks({}, 'connections')
       await playAndFlush(h, a, b, { do: 'tell', to: b, text: 'healed' })
-      t.strictSame(loggedTexts(h, b), ['healed'])
+      t.strictSame(loggedTexts(h, b), ['held', 'healed'])
     }
   },
   {

@@ -2,7 +2,7 @@
 // implement it.
 
 import type { Test } from 'tap'
-import type { ClockCondition, LinkCondition, Outcome } from '../../../../lib/runtime/actor/index.js'
+import type { ClockCondition, LinkCondition, LinkTransport, Outcome } from '../../../../lib/runtime/actor/index.js'
 import type { PuppetAction, PuppetArgs, PuppetProtocol } from './test-actors.js'
 
 export interface LogLine {
@@ -40,7 +40,7 @@ export interface Harness {
     thread: string
   ): Promise<{ readonly deadLetters: number; readonly refused: number; readonly expired: number }>
   /** Sets the link conditions, keyed by `from>to`. All other links are healed. */
-  setLinks(links: Readonly<Record<string, LinkCondition>>, stalled?: readonly string[]): Promise<void>
+  setLinks(links: Readonly<Record<string, LinkCondition>>, transport?: LinkTransport): Promise<void>
   /** Sets the clock conditions, keyed by machine. All other clocks are reset. */
   setClocks(clocks: Readonly<Record<string, ClockCondition>>): Promise<void>
   /** Set if the host uses virtual time, so that waiting costs nothing. */

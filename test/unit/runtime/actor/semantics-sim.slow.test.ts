@@ -1,6 +1,6 @@
 import { Packr, Unpackr } from 'msgpackr'
 import { machineOf, type Outcome } from '../../../../lib/runtime/actor/index.js'
-import { setLinkConditions, World } from '../../../../lib/runtime/sim/index.js'
+import { World } from '../../../../lib/runtime/sim/index.js'
 import type { FaultTarget, Harness, LogLine } from './harness.js'
 import { runSemanticsSuite } from './semantics.js'
 import {
@@ -102,7 +102,8 @@ class SimHarness implements Harness {
     return counters
   }
 
-  readonly setLinks: Harness['setLinks'] = async (links, stalled) => setLinkConditions(this.#world, links, stalled)
+  readonly setLinks: Harness['setLinks'] = async (links, transport = 'datagrams') =>
+    this.#world.network.setConditions(links, transport)
   readonly setClocks: Harness['setClocks'] = async clocks => this.#world.setClocks(clocks)
 
   async fillDisk(machine: string, full: boolean): Promise<void> {

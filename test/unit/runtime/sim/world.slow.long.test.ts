@@ -3,7 +3,7 @@ import { planFaults, variantsOf } from '../../../../lib/faults/index.js'
 import { Nemesis } from '../../../../lib/faults/sim/index.js'
 import { storePorts } from '../../../../lib/io/simulated/index.js'
 import { ask, type Flow, type Ref, sleep } from '../../../../lib/runtime/actor/index.js'
-import { failureDetectionUs, SimVolume, setLinkConditions, World } from '../../../../lib/runtime/sim/index.js'
+import { SimVolume, World } from '../../../../lib/runtime/sim/index.js'
 import { isLong } from '../../../support/long.js'
 import { topLevelSpecOf } from '../../../support/top-level-actors.js'
 import { type PuppetRef, testActors } from '../actor/test-actors.js'
@@ -11,6 +11,7 @@ import { type LedgerProtocol, ledger } from './durable-ledger-actor.js'
 
 const seeds = Array.from({ length: isLong ? 20 : 6 }, (_, seed) => seed)
 const ledgers = ['m1/ledger', 'm2/ledger', 'm3/ledger'] as Ref<LedgerProtocol>[]
+const failureDetectionUs = 15_000_000
 const faultNames = ['kill', 'pause', 'cut', 'lose', 'reorder', 'drift', 'jump', 'slow-disk', 'fill-disk', 'fail-disk']
 const puppet = testActors.puppet as NonNullable<(typeof testActors)[string]>
 
@@ -141,12 +142,12 @@ t.test('a crash behind a partition is reported when the partition heals, or afte
     world.onLog(({ event, atUs }) => void (event === 'down' && down.push(atUs)))
     world.client.call('m1/a' as PuppetRef, 1000, 'play', [{ do: 'monitor', actor: 'm2/b' }])
     world.run(world.nowMs + 100)
-    setLinkConditions(world, { 'm2>m1': { cut: true } })
+    world.network.setConditions({ 'm2>m1': { cut: true } })
     world.killMachine('m2', false)
     const diedUs = world.timeline.nowUs
     world.run(world.nowMs + 5000)
     t.strictSame(down, [], 'the crash is not detected yet')
-    if (heals) setLinkConditions(world, {})
+    if (heals) world.network.setConditions({})
     world.run(world.nowMs + 20_000)
     t.equal(down.length, 1)
     const afterUs = (down[0] as number) - diedUs
@@ -165,7 +166,7 @@ t.test('a one-way partition drops messages in that direction, but only delays a 
   world.start('m1/a', puppet)
   world.start('m2/b', puppet)
   world.run(100)
-  setLinkConditions(world, { 'm1>m2': { cut: true } })
+  world.network.setConditions({ 'm1>m2': { cut: true } }, 'datagrams')
   const notes: unknown[] = []
   world.onLog(({ event, fields }) => void (event === 'note' && notes.push(fields.text)))
   const play = (sender: string, to: string): unknown =>
@@ -176,10 +177,10 @@ t.test('a one-way partition drops messages in that direction, but only delays a 
   world.run(world.nowMs + 1000)
   t.strictSame(notes, ['m2/b to m1/a'])
   t.ok(world.isRunning('m2/b'), 'the stop has not arrived')
-  setLinkConditions(world, {})
+  world.network.setConditions({})
   world.run(world.nowMs + 1000)
   t.notOk(world.isRunning('m2/b'), 'the stop arrives after the heal')
-  t.equal(world.count('network: cut off'), 1)
+  t.equal(world.count('network: lost'), 1)
 })
 
 t.test('the `lose`, `duplicate` and `reorder` faults each have their intended effect on messages', async t => {
@@ -189,7 +190,7 @@ t.test('the `lose`, `duplicate` and `reorder` faults each have their intended ef
     world.start('m1/a', puppet)
     world.start('m2/b', puppet)
     world.run(100)
-    setLinkConditions(world, { 'm1>m2': { [fault === 'lose' ? 'loss' : fault]: 0.1 } })
+    world.network.setConditions({ 'm1>m2': { [fault === 'lose' ? 'loss' : fault]: 0.1 } }, 'datagrams')
     const notes: number[] = []
     world.onLog(({ event, fields }) => void (event === 'note' && notes.push(Number(fields.text))))
     for (let i = 0; i < count; i += 100) {

@@ -90,7 +90,8 @@ export class HostHarness implements Harness {
     await this.runtime.continueAdvance(planAdvance(this.runtime.clock.nowMs(), ms))
   }
 
-  readonly setLinks: Harness['setLinks'] = (links, stalled) => this.runtime.setFaults(networkFaultsOf(links, stalled))
+  readonly setLinks: Harness['setLinks'] = (links, transport = 'datagrams') =>
+    this.runtime.setFaults(networkFaultsOf(links, transport))
   readonly setClocks: Harness['setClocks'] = clocks => this.runtime.setClocks(clocks)
 
   async counters(thread: string): Promise<{ deadLetters: number; refused: number; expired: number }> {

@@ -469,10 +469,11 @@ test('an advance does not shorten the timeout of a call from outside', async (t,
   t.hasStrict(await reply, { ok: true })
 })
 
-test('a cut link drops messages in one direction, and a slow link delays them in order', async (t, h) => {
+test('a cut link drops datagrams in one direction, and a slow link delays them in order', async (t, h) => {
   await h.start(a)
   await h.start(b)
-  const faults = (changed: Partial<NetworkFaults>) => h.runtime.setFaults({ ...noFaults, ...changed })
+  const faults = (changed: Partial<NetworkFaults>) =>
+    h.runtime.setFaults({ ...noFaults, sendsDatagrams: true, ...changed })
   await playAndFlush(h, a, b)
   await faults({ cut: ['m1>m2'] })
   await play(h, a, { do: 'tell', to: b, text: 'lost' }, { do: 'ask', to: b, type: 'echo', timeoutMs: 50, tag: 'cut' })

@@ -8,7 +8,7 @@
 // As upstream, the cache has no events from before it was loaded, so a watch from an earlier revision expires. If the
 // store does not respond for half a minute, all watches end, and the cache is loaded again once the store is back.
 
-import { type DeferredReply, type Failure, type Flow, open, reject, sleep } from '../../../../runtime/actor/index.js'
+import { type DeferredReply, type Failure, type Flow, reject, sleep } from '../../../../runtime/actor/index.js'
 import { addToMultimap } from '../../../../runtime/std/index.js'
 import { formatRestoredMessage } from '../../../../store/storage/index.js'
 import type { CacheRevision } from '../../context/actor-protocol.js'
@@ -247,13 +247,8 @@ export class CacheReflector {
     while (this.#store.restored === undefined && this.#reloadReason === undefined) {
       const store = this.#store.current
       const startRevision = this.#cache.revision + 1
-      const opened = yield* open(
-        store,
-        openTimeoutMs,
-        'watch',
-        { ...everyKey, startRevision, packed: true },
-        watchWindow
-      )
+      const request = { ...everyKey, startRevision, packed: true } as const
+      const opened = yield* this.#store.connectionTo(store).open(openTimeoutMs, 'watch', request, watchWindow)
       if (!opened.ok) {
         if (opened.error.code === 'compacted') return
         this.#handleRestore(opened.error)
@@ -281,6 +276,7 @@ export class CacheReflector {
           source.close()
           break
         } else {
+          source.close()
           if (batch.kind === 'failed' && batch.error.code === 'compacted') return
           this.#store.failOver(store)
           // Avoid a busy loop, because etcd may repeatedly open a watch and cancel it immediately.

@@ -372,7 +372,11 @@ export class ClusterRun {
   }
 
   #clientOf(ctx: ConstructorParameters<typeof ApiClient>[0]): ApiClient {
-    return new ApiClient(ctx, { apiservers: this.#apiservers, attemptTimeoutMs: this.#config.timeoutMs })
+    return new ApiClient(ctx, {
+      apiservers: this.#apiservers,
+      failsOver: true,
+      attemptTimeoutMs: this.#config.timeoutMs
+    })
   }
 
   // Log events -----------------------------------------------------------------------------------------

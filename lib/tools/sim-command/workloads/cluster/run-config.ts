@@ -93,7 +93,7 @@ const otherFaults = [
 
 /**
  * The faults that ignore roles. Machines are only killed by role. Message duplication and reordering are left out,
- * because links between threads never do either.
+ * because connections hide both.
  */
 const generalFaults = ['kill-thread', ...otherFaults]
 

@@ -5,7 +5,6 @@ import { type Flow, sleep } from '../../../../runtime/actor/index.js'
 import type { WatchScript } from './choose-next-watch-step.js'
 
 const pauseMs = 30
-const idleMs = 5_000
 const openTimeoutMs = 5_000
 
 export function* runClusterWatcher(script: WatchScript, client: ApiClient): Flow<void> {
@@ -27,13 +26,9 @@ function* watch(script: WatchScript, client: ApiClient, path: string): Flow<ApiE
   const { source, apiserver } = opened.value
   try {
     for (;;) {
-      const batch = yield* source.next(idleMs)
-      if (batch.kind === 'idle') {
-        if (yield* client.isAlive(apiserver, idleMs)) continue
-        return undefined
-      }
+      const batch = yield* source.next()
       if (batch.kind === 'failed') {
-        client.reportFailure(apiserver)
+        client.connection.leave(apiserver)
         return { ...statusError(0, undefined), reason: batch.error.code }
       }
       if (batch.kind !== 'items') return undefined

@@ -128,8 +128,8 @@ const strandShare = 0.4 // The fraction of multi-member runs in which a minority
 const unlimited = Number.POSITIVE_INFINITY
 
 /**
- * `duplicate` is left out, because kabuki's real links never duplicate. It would also make every failure indeterminate,
- * since a rejected copy of a request may follow one that was handled.
+ * These workloads send datagrams. `duplicate` is left out, because it would make every failure indeterminate: a
+ * rejected copy of a request may follow one that was handled.
  */
 export const storeFaults: readonly string[] = [
   ...['kill', 'pause', 'partition', 'cut', 'slow', 'lose', 'reorder', 'skew', 'drift', 'jump'],

@@ -197,7 +197,8 @@ export class StoreRun {
       get machines() {
         return listMachines()
       },
-      controllersOf: () => ({ ok: true })
+      controllersOf: () => ({ ok: true }),
+      sendsDatagrams: true as const
     }
     return new Nemesis(this.#world, { seed, spec, leaderShare, corruptible, strikes })
   }

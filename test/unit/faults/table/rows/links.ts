@@ -10,8 +10,8 @@ import { namedNodes, neededMembers, nodes } from '../target-cases.js'
 /** Returns the links on which the host currently duplicates or reorders messages. */
 async function linksWith({ simulated, threads }: ClusterUnderTest, effect: 'duplicate' | 'reorder'): Promise<string[]> {
   if (threads === undefined)
-    return [...(simulated?.world.network.machineLinks() ?? [])].flatMap(lane =>
-      lane[effect] > 0 ? [`${lane.from}>${lane.to}`] : []
+    return Object.entries(simulated?.world.network.conditions ?? {}).flatMap(([link, condition]) =>
+      condition[effect] === undefined ? [] : [link]
     )
   const { noise = {} } = (await callControl(
     controlSocketPath(threads.dataDir),
@@ -22,7 +22,7 @@ async function linksWith({ simulated, threads }: ClusterUnderTest, effect: 'dupl
 }
 
 /**
- * Components are designed to tolerate duplication and reordering, so the victim must keep working, and we ask the host
+ * Connections hide duplication and reordering, so the victim must keep working, and we ask the host
  * which links have the fault. test/unit/runtime/actor/fault-cases.ts tests the effect on messages, on both hosts.
  */
 const isUnaffected = (effect: 'duplicate' | 'reorder') => async (cluster: ClusterUnderTest, victim: string) => {
