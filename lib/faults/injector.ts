@@ -26,7 +26,7 @@ import {
   resumeWarnings
 } from './healing.js'
 import type { ActionReport, DamagedFile, FaultHitCounts, FaultHost, HostAction } from './injector-backend-interface.js'
-import { bypassWarnings, duplicateWriteWarnings } from './kinds/link-warnings.js'
+import { bypassWarnings } from './kinds/link-warnings.js'
 import { formatLines, formatNames } from './message-formatting.js'
 import { readFault } from './read-fault.js'
 import { resolveTargets, topologyQueryFor } from './targets/resolve.js'
@@ -201,7 +201,6 @@ export class Injector {
     const hit = { ...resolved.hit, held: actorsIn(names ?? [], topology.parts) }
     const warnings = [
       ...warningsOf(kind, resolved, topology),
-      ...duplicateWriteWarnings(resolved, this.#faults.all, topology),
       ...latePauseWarnings(hit, this.#host.nowMs() + (fault.forMs ?? Number.POSITIVE_INFINITY), this.#faults.all),
       ...(yield* awaitResult(this.#host.warnings?.(fault) ?? []))
     ]

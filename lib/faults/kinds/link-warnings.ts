@@ -21,14 +21,21 @@ export function linkWarnings({ hit }: ResolvedFault, topology: FaultTopology): s
   ]
 }
 
-/** Only real containers have UDP sockets on which every datagram can be duplicated or reordered. */
-export const datagramWarnings = ({ hit }: ResolvedFault, topology: FaultTopology): string[] =>
-  runtimeWarnings(
+/**
+ * The components of a cluster send no datagrams. Only real containers have UDP sockets on which every datagram can be
+ * duplicated or reordered.
+ */
+export const datagramWarnings = ({ hit }: ResolvedFault, topology: FaultTopology): string[] => [
+  ...(topology.runtimes === undefined || isPodLink(hit)
+    ? []
+    : ["the cluster's components talk over TCP, which hides this fault: to disturb them, use lose or slow"]),
+  ...runtimeWarnings(
     hit,
     topology,
     ['stand-in', 'module', 'program', 'simulated'],
     containers => `TCP hides this fault, and ${containers} may not see it over UDP either: use real containers`
   )
+]
 
 /**
  * The kernel must see a connection's first packet to masquerade it, so that packet skips the tunnel that delays the
@@ -74,22 +81,4 @@ export function bypassWarnings(
       .map(({ node, pod }) => (pod === undefined ? node : podKeyOf(pod)))
     return `the fault misses ${traffic}: ${formatNames(senders)}`
   })
-}
-
-/**
- * A duplicated write is handled twice. If its first reply is lost or overtaken, the client gets the copy's conflict.
- */
-export function duplicateWriteWarnings(
-  added: ResolvedFault,
-  active: readonly ResolvedFault[],
-  { runtimes }: FaultTopology
-): string[] {
-  const affectsMessages = ({ hit }: ResolvedFault): boolean => hit.ways.length > 0 && !isPodLink(hit)
-  const isDuplicate = ({ fault }: ResolvedFault): boolean => fault.action === 'duplicate'
-  const isKubernetes = runtimes !== undefined
-  return isKubernetes &&
-    affectsMessages(added) &&
-    active.some(other => affectsMessages(other) && isDuplicate(other) !== isDuplicate(added))
-    ? ['with duplicate and another link fault, a stored write may get a 409']
-    : []
 }

@@ -74,17 +74,15 @@ t.test('an active link fault gains a warning when traffic is found to bypass it'
   )
 })
 
-t.test('combining duplicate with another link fault between machines warns of wrong conflicts', async t => {
-  for (const [first, action, target, isWarned] of [
-    ['duplicate control-0', 'lose', 'worker-1', true],
-    ['lose control-0', 'duplicate', 'control-0', true],
-    ['duplicate control-0', 'duplicate', 'worker-1', false],
-    ['duplicate control-0', 'pause', 'worker-1', false],
-    ['duplicate pod/web-0', 'lose', 'worker-1', false],
-    ['slow control-0', 'lose', 'worker-1', false]
+t.test('duplicate and reorder warn that they miss the components of a machine', async t => {
+  for (const [action, target, isWarned] of [
+    ['duplicate', 'control-0', true],
+    ['reorder', 'worker-1', true],
+    ['duplicate', 'pod/web-0', false],
+    ['lose', 'control-0', false]
   ] as const) {
-    const host = hostAfter(first)
+    const host = hostAfter()
     host.currentTopology = { ...topology, runtimes: ['runc'] }
-    t.equal(/409/.test(host.inject({ action, targets: [target] }).done), isWarned, `${first}; ${action} ${target}`)
+    t.equal(/talk over TCP/.test(host.inject({ action, targets: [target] }).done), isWarned, `${action} ${target}`)
   }
 })

@@ -146,9 +146,7 @@ function conflictKeysOf({ kind, fault }: LiveFault, candidates: FaultCandidates)
   const { machines } = candidates
   if (fault === undefined || fault.targets.length === 0) return [kind]
   const { targetType, heldComponents } = faultKindOf(fault)
-  // A duplicated write is handled twice. If its first reply were lost or overtaken, the client would see the copy's
-  // conflict although the write took effect. TCP rules that out in Kubernetes, so the API does not guard against it.
-  if (fault.action === 'duplicate' || fault.targets[0] === '*') return machines.map(name => `links of ${name}`)
+  if (fault.targets[0] === '*') return machines.map(name => `links of ${name}`)
   if (targetType === 'link') return fault.targets.flatMap(side => side.split(',')).map(name => `links of ${name}`)
   if (heldComponents === undefined) return [`${kind} of ${fault.targets[0]}`]
   return actorsAt(fault.targets[0] as string, candidates).map(({ thread }) => thread)

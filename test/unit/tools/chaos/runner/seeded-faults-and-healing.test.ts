@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
-import { catalogue, faultKindOf, readFault } from '../../../../../lib/faults/index.js'
+import { catalogue, readFault } from '../../../../../lib/faults/index.js'
 import { findController } from '../../../../../lib/kubernetes/controllers/index.js'
 import { LiveFaultInjector } from '../../../../../lib/tools/chaos/runner/fault-injector.js'
 import {
@@ -83,15 +83,6 @@ t.test('a long fault plan covers every fault kind and eligible target, without o
     ),
     'every fault with a duration has an end'
   )
-})
-
-t.test('messages are never duplicated while another link fault is active', async t => {
-  const plan = planOf(status, 1, 3_600_000).filter(({ fault }) => fault && faultKindOf(fault).targetType === 'link')
-  const overlapping = plan.filter(a =>
-    plan.some(b => a !== b && a.atMs < b.atMs + b.lastsMs && b.atMs < a.atMs + a.lastsMs)
-  )
-  const kinds = new Set(overlapping.map(({ kind }) => kind))
-  t.strictSame([kinds.has('lose'), kinds.has('duplicate')], [true, false])
 })
 
 t.test('the clock jumps past the grace period as soon as a fault has silenced a node', async t => {
