@@ -69,11 +69,11 @@ export interface CallOptions {
   readonly timeoutMs?: number
 }
 
-interface GetOptions extends CallOptions {
+interface GetOptions extends CallOptions, Pick<WriteOptions, 'responseFields'> {
   readonly subresource?: string
 }
 
-interface RequestOptions extends GetOptions, Pick<WriteOptions, 'responseFields'> {
+interface RequestOptions extends GetOptions {
   readonly contentType?: string
   readonly heads?: MetadataOnlyMode | undefined
   readonly light?: boolean

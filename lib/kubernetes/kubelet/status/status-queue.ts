@@ -182,7 +182,7 @@ export class StatusQueue {
     const { uid } = owner
     const { namespace, name } = owner.pod.metadata
     const target = { namespace, name }
-    let result = yield* this.#client.get(resources.pods, target)
+    let result = yield* this.#client.get(resources.pods, target, { responseFields: ['status'] })
     if (!result.ok) return result.error
     // Another pod may have taken the name.
     if (result.value.metadata.uid !== uid) return void this.forget(owner)
