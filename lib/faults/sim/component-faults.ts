@@ -162,7 +162,7 @@ export class SimulatedComponentFaults {
     if (stayDown) return `${name} stays down until you resume it`
     const isPaused = holdable.some(({ address }) => this.#conditions.parts[address]?.isPaused === true)
     if (isPaused && needsRunningTarget(action)) return `the paused actors of ${name} restart when their pause ends`
-    const downMs = isBooting ? machineStartMs : downtimeMsOf(action)
+    const downMs = downtimeMsOf(action)
     return downMs === undefined ? `${name} is restarted by its supervisor` : `${name} restarts in ${downMs / 1000} s`
   }
 
