@@ -212,7 +212,7 @@ async function restartNode(t: Test, pod: TestPod, { name, capabilities }: Runtim
   await pod.start(main, { volumes, initContainers, restartPolicy: 'OnFailure' })
   const log = (...flags: string[]): Promise<string> =>
     until('it has a log', async () => (await cluster.kubectlOk('logs', pod.name, ...flags)) || undefined)
-  const runtime = capabilities.programs ? [`kill worker-1/${name === 'runc' ? 'runc' : 'containers'}`] : []
+  const runtime = capabilities.programs ? [`kill worker-1/${name === 'runc' ? 'runc' : 'shim'}`] : []
   const faults = [
     'kill worker-1',
     ...(isLong ? ['kill worker-1 --power', ...runtime, 'terminate worker-1 --for 1s'] : [])
