@@ -125,7 +125,7 @@ export async function runCell(
   await backend.inject({ action: 'heal', all: true })
   if (!rows.some(row => row.fault.action === fault.action))
     throw new Error('the cell is empty: no row of ../table observes this fault')
-  return 'components'
+  return injected.warnings?.some(text => /components talk over TCP/.test(text)) ? 'warning: components' : 'components'
 }
 
 async function observe(testbed: Testbed, expectation: Expectation, warnings: readonly string[]): Promise<Outcome> {

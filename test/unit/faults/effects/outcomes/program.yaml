@@ -19,7 +19,7 @@ drift:
   control plane: components
   node: "warning: clock"
 duplicate:
-  control plane: components
+  control plane: "warning: components"
   hostNetwork node: "warning: UDP"
   label: "warning: UDP"
   node: "warning: UDP"
@@ -84,7 +84,7 @@ pause:
   node: effect
   pod: effect
 reorder:
-  control plane: components
+  control plane: "warning: components"
   hostNetwork node: "warning: UDP"
   label: "warning: UDP"
   node: "warning: UDP"

@@ -17,7 +17,7 @@ drift:
   control plane: components
   node: effect
 duplicate:
-  control plane: components
+  control plane: "warning: components"
   hostNetwork node: "warning: UDP"
   label: "warning: UDP"
   node: "warning: UDP"
@@ -74,7 +74,7 @@ pause:
   node: effect
   pod: effect
 reorder:
-  control plane: components
+  control plane: "warning: components"
   hostNetwork node: "warning: UDP"
   label: "warning: UDP"
   node: "warning: UDP"
