@@ -42,3 +42,17 @@ for (const [timing, status] of [
     const node = JSON.parse(cluster.send('GET', '/api/v1/nodes/worker-1', undefined, 'control-1/apiserver').text)
     t.equal(conditionOf(node, 'Ready'), status)
   })
+
+for (const [timing, status, secondsMin] of [
+  ['kubernetes', 504, 7],
+  ['quick', 200, 0]
+] as const)
+  t.test(`with ${timing} timing, an update gets ${status} if the store's leader has just died`, async t => {
+    const cluster = new Cluster({ nodes: 0, timing })
+    const configMaps = `${inDefault}/configmaps`
+    const created = cluster.request('POST', configMaps, { metadata: { name: 'a' } })
+    cluster.inject('kill', 'store:leader', { stayDown: true })
+    const response = cluster.send('PUT', `${configMaps}/a`, { ...created, data: { a: 'b' } })
+    t.equal(response.status, status)
+    t.ok(response.seconds >= secondsMin && response.seconds <= secondsMin + 3, `${response.seconds} s`)
+  })

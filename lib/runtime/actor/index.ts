@@ -80,7 +80,6 @@ export { type Activity, type BriefWait, busyActivity } from './idle-detection.js
 export { type ActorInspection, type CacheInspection, type Inspector, inspectedItemsMax } from './inspection.js'
 export {
   dropsAllTraffic,
-  failureDetectionMs,
   isRejecting,
   isSupervision,
   type LinkCondition,

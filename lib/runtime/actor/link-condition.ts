@@ -33,7 +33,8 @@ export interface Scheduler {
 export const dropsAllTraffic = ({ cut, loss }: LinkCondition): boolean => cut === true || loss === 1
 
 /** As in Linux, TCP's retransmission timeout starts at 200 ms and doubles up to two minutes. */
-export const retransmitMs = { min: 200, max: 120_000 }
+export const retransmitMsMin = 200
+export const retransmitMsMax = 120_000
 /** The time after which an actor's death is reported even across a cut link, as a keepalive timeout would report it. */
 export const failureDetectionMs = 15_000
 /** A reordered message takes up to this multiple of its usual delay. */
@@ -61,7 +62,7 @@ export const randomLinkDelayMs = ({ delayMs = 0, jitterMs = 0 }: LinkCondition, 
 /** Returns a random delay for one TCP segment, including retransmissions. */
 export function randomSegmentDelayMs(link: LinkCondition, random: Random): number {
   let delayMs = randomLinkDelayMs(link, random)
-  for (let waitMs = retransmitMs.min; waitMs < retransmitMs.max && random() < (link.loss ?? 0); waitMs *= 2)
+  for (let waitMs = retransmitMsMin; waitMs < retransmitMsMax && random() < (link.loss ?? 0); waitMs *= 2)
     delayMs += waitMs
   return delayMs
 }

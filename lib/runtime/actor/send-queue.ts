@@ -7,7 +7,7 @@
 // requests, and so discards its queue.
 
 import type { Envelope } from './envelope.js'
-import { retransmitMs, type Scheduler } from './link-condition.js'
+import { retransmitMsMax, retransmitMsMin, type Scheduler } from './link-condition.js'
 
 interface QueueOwner {
   /** Decides the fate of one transmission, which begins with this envelope unless all have been discarded. */
@@ -74,7 +74,7 @@ export class SendQueue {
   restart(): void {
     this.#cancelTimer?.()
     this.#stalledMs = 0
-    this.#transmit(retransmitMs.min)
+    this.#transmit(retransmitMsMin)
   }
 
   /** Removes and returns the matching envelopes. */
@@ -122,6 +122,6 @@ export class SendQueue {
     if (isRedialling) for (const tell of this.take(isTell)) this.#owner.onDiscarded(tell)
     const waitMs = isRedialling ? redialMs : timeoutMs
     this.#stalledMs += waitMs
-    this.#cancelTimer = this.#scheduler.after(waitMs, () => this.#transmit(Math.min(2 * timeoutMs, retransmitMs.max)))
+    this.#cancelTimer = this.#scheduler.after(waitMs, () => this.#transmit(Math.min(2 * timeoutMs, retransmitMsMax)))
   }
 }

@@ -81,7 +81,7 @@ t.test('duplicate and reorder warn that they miss the components of a machine', 
     ['duplicate', 'pod/web-0', false],
     ['lose', 'control-0', false]
   ] as const) {
-    const host = hostAfter()
+    const host = new RecordingHost()
     host.currentTopology = { ...topology, runtimes: ['runc'] }
     t.equal(/talk over TCP/.test(host.inject({ action, targets: [target] }).done), isWarned, `${action} ${target}`)
   }

@@ -48,6 +48,7 @@ export function simulatedHost(seed: number): StackingHost {
     policy,
     machines: machinesOf(actors),
     resources: new Map(),
+    sendsDatagrams: true as const,
     controllersOf: () => ({ ok: true })
   }
   const cluster = new SimulatedCluster({ cast, seed })

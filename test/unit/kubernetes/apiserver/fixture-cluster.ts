@@ -100,6 +100,7 @@ export interface ClusterOptions {
   readonly ports?: Readonly<Record<string, PortFactory>>
   readonly listedTokens?: ApiserverArgs['listedTokens']
   readonly settings?: ApiserverArgs['settings']
+  readonly storeTiming?: ApiserverArgs['storeTiming']
   readonly gates?: ApiserverArgs['gates']
   readonly admissionPlugins?: readonly string[]
   readonly ranges?: ApiserverArgs['ranges']
@@ -129,9 +130,11 @@ export class TestCluster {
     gates,
     ranges,
     limits,
+    storeTiming,
     admissionPlugins = []
   }: ClusterOptions) {
     this.#serverArgs = {
+      storeTiming,
       listedTokens,
       settings,
       limits,

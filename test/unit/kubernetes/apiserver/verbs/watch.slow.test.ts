@@ -301,7 +301,8 @@ t.test('a read waits for a store that stalls for a few seconds, as it would with
 // The server never resends a create. After a lost response, the object may have been modified, in which case its uid
 // shows which request created it. It may also have been deleted, and must not be recreated.
 t.test('after a lost store response, the server checks the outcome instead of repeating the write', async t => {
-  const cluster = await TestCluster.start({ members: 2 })
+  // Only with quick timing does it do that for an update too.
+  const cluster = await TestCluster.start({ members: 2, storeTiming: { resendAfterMs: 1_000 } })
   t.teardown(() => cluster.close())
   const loseNextResponse = (meanwhile = (): void => undefined): void => {
     cluster.store.onTxn = () => {

@@ -369,6 +369,8 @@ t.test('the event feed of a simulated cluster reports an election, a Deployment 
   ]
   new Playground({ cast: playgroundActors, seed: 7, script, record }).run(100 * second)
   const texts = story.sentences().map(({ text, after }) => `${text} ${after}`)
+  // The machine's return races with the election, so it has no place in the order.
+  t.ok(texts.some(text => /^control-0 .*again .* after it died/.test(text)))
   const expected = [
     /^3 stores start/,
     /store becomes leader in term 1/,
@@ -376,7 +378,6 @@ t.test('the event feed of a simulated cluster reports an election, a Deployment 
     /^Deployment web requests 4 pods/,
     /^web has all 4 pods ready [\d.]+ m?s after it was created/,
     /^You cut the power of control-0/,
-    /^control-0 .*again .* after it died/,
     // The term may be above 2, because the vote can split.
     /becomes leader in term [2-9] .* m?s after its predecessor died/,
     /^The store accepts writes again/,
