@@ -3,8 +3,7 @@
 
 export { assembleKubelet, type KubeletComponents, kubeletPortKinds, type RuntimeListener } from './component-wiring.js'
 export * from './container-runtime-interface.js'
-export { containersOf, isSidecar } from './container-state-snapshot.js'
-export { exitScriptOf } from './containers/config.js'
+export { containersOf } from './container-state-snapshot.js'
 export { capabilityNames, defaultCapabilities } from './containers/groups-and-capabilities.js'
 export { findLogSource } from './containers/select-container-run-for-logs.js'
 export type { StarvedResource } from './eviction/thresholds.js'
