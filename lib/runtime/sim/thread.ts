@@ -81,7 +81,7 @@ export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
     this.#world = world
     this.machine = machine
     this.name = name
-    this.#turnRandom = seededRandom(seedFor(world.options.seed, name))
+    this.#turnRandom = seededRandom(seedFor(world.turnSeed, name))
     this.tracer = world.observerFeed?.tracer(() => this.departUs())
     this.record = world.keepsHistory
       ? (address, entry) => void (this.isHalted || world.record(address, entry, this.departUs()))

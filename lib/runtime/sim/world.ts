@@ -112,6 +112,8 @@ export class World {
   readonly cluster: SimClock
   readonly machines = new Map<string, SimMachine>()
   readonly random: Random
+  /** Each thread derives from this the generator for the times of its turns. */
+  readonly turnSeed: number
   /** Whether message bodies are frozen in this run, so that modifying a sent message throws. */
   readonly freezesMessages: boolean
   readonly observerFeed: ObserverFeed | undefined
@@ -141,6 +143,7 @@ export class World {
       onSend: options.observer?.onSend
     }
     this.network = new SimNetwork(network, forkSeed(this.random), this.timeline, this.trace, rootMachine, hooks)
+    this.turnSeed = forkSeed(this.random)
     const { wireCopy, wireCopyShare = 0.1, freezeShare = 0.2 } = options.messagePassing ?? {}
     const roll = this.random()
     this.#wireCopy = roll < wireCopyShare ? wireCopy : undefined
