@@ -116,8 +116,10 @@ t.test('each event-triggered fault affects its target event and nothing else', a
   for (const [text, effect, sentence] of rows) {
     const lines: { slot: number; text: string }[] = []
     // The two messages of a round race each other, so we ignore their order.
+    // A restart follows the messages that caused it, even within the same slot.
+    const slotOf = (address: string, atUs: number) => Math.floor(atUs / 50_000) + (address === 'a/one' ? 0.5 : 0)
     const onLog = ({ address, event, fields, atUs }) =>
-      event === 'log' && lines.push({ slot: Math.floor(atUs / 50_000), text: address[0] + fields.text })
+      event === 'log' && lines.push({ slot: slotOf(address, atUs), text: address[0] + fields.text })
     const { stepper } = simulateSeed(system, 1, { steps: parseSteps(text), onLog })
     const seen = lines.sort((a, b) => a.slot - b.slot || (a.text < b.text ? -1 : 1)).map(({ text }) => text)
     t.strictSame(
