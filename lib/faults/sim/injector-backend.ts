@@ -226,10 +226,11 @@ export class SimulatedHost implements FaultHost {
     })
   }
 
-  /** A kill waits for a target that is restarting. */
+  /** A kill waits for a target that is restarting. That of a nemesis does not, or it could land after the heal. */
   #killRejection(action: KillAction): HostResult<string | undefined> {
     const components = this.#components
-    if (!needsRunningTarget(action) || !components.isRestarting(action.target)) return components.killRejection(action)
+    const canWait = this.#options.isNemesis !== true && needsRunningTarget(action)
+    if (!canWait || !components.isRestarting(action.target)) return components.killRejection(action)
     return this.#runFlow(function* () {
       for (let waitedMs = 0; waitedMs < restartMsMax && components.isRestarting(action.target); waitedMs += pollMs)
         yield* sleep('monotonic', pollMs)
