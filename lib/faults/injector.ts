@@ -25,10 +25,18 @@ import {
   planHealingWithTopology,
   resumeWarnings
 } from './healing.js'
-import type { ActionReport, DamagedFile, FaultHitCounts, FaultHost, HostAction } from './injector-backend-interface.js'
+import {
+  type ActionReport,
+  type DamagedFile,
+  type FaultHitCounts,
+  type FaultHost,
+  type HostAction,
+  needsRunningTarget
+} from './injector-backend-interface.js'
 import { bypassWarnings } from './kinds/link-warnings.js'
 import { formatLines, formatNames } from './message-formatting.js'
 import { readFault } from './read-fault.js'
+import { checkManagerLeads } from './targets/components.js'
 import { resolveTargets, topologyQueryFor } from './targets/resolve.js'
 import type { FaultTopology } from './targets/topology.js'
 import { withoutComponents } from './targets-left-after-healing.js'
@@ -213,7 +221,11 @@ export class Injector {
     const rejection = (yield* awaitAll(actions.map(hostAction => this.#host.rejectionOf(hostAction)))).find(
       reason => reason !== undefined
     )
-    if (rejection !== undefined) throw new FaultError(rejection, ['targets', 0])
+    if (rejection === undefined) return
+    // The host may have waited for a controller's manager to restart, which then waits for its election.
+    for (const { target } of actions.filter(needsRunningTarget))
+      checkManagerLeads(target, yield* awaitResult(this.#host.topology({ pods: false })))
+    throw new FaultError(rejection, ['targets', 0])
   }
 
   *#start(active: ActiveFault, start: FaultStart): FaultSteps<Injected> {

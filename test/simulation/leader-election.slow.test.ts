@@ -65,9 +65,15 @@ t.test('a fault that targets the leader waits until the old Lease has expired', 
 
 t.test('a fault that needs a running controller waits until its manager leads again', async t => {
   const cluster = new Cluster({ nodes: 0, stores: 1 })
-  cluster.inject('kill', 'controller-manager')
-  cluster.wait(1)
-  t.match(cluster.inject('kill', 'deployment-controller').done, /control-0\/deployment-controller/)
+  for (const [seconds, state] of [
+    [0.5, 'is restarting'],
+    [3, 'waits for its Lease']
+  ] as const) {
+    cluster.inject('kill', 'controller-manager')
+    cluster.wait(seconds)
+    const { done } = cluster.inject('kill', 'deployment-controller')
+    t.match(done, /control-0\/deployment-controller/, `the manager ${state}`)
+  }
 })
 
 for (const [component, source] of [
