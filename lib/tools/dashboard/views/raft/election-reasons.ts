@@ -86,14 +86,18 @@ export function explainElectionStart(
   const leaderLostUs = states[lastWithLeaderIndex + 1]?.atUs ?? us
   const startedUs =
     states.findLast(({ atUs, facts }) => atUs <= us && facts.role === 'recovering')?.atUs ?? Number.NEGATIVE_INFINITY
-  const hasTried = votesSentUntil(history, us - 1).some(
-    sent =>
-      isVoteRequest(sent) && sent.message.from === address && sent.message.sentUs >= Math.max(leaderLostUs, startedUs)
+  const sentWithoutLeader = votesSentUntil(history, us - 1).filter(
+    ({ message }) => message.from === address && message.sentUs >= Math.max(leaderLostUs, startedUs)
   )
-  if (hasTried)
+  if (sentWithoutLeader.some(isVoteRequest))
     return {
       text: `No leader was elected, and ${name}'s timer expires again`,
       brief: 'an election failed, its timer expired again'
+    }
+  if (sentWithoutLeader.some(({ type, fields }) => type === 'voteResponse' && fields.granted === true))
+    return {
+      text: `${name} has voted but heard of no winner, and its timer expires`,
+      brief: 'it heard of no winner, its timer expired'
     }
   if (us - startedUs < startUsMax && startedUs >= (states[lastWithLeaderIndex]?.atUs ?? 0))
     return {

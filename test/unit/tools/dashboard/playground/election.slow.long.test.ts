@@ -168,7 +168,7 @@ t.test('dropping a vote leaves the term without a leader, and the link replays t
   )
   t.match(
     textIn(history, atUs, 5000 * ms, 'election'),
-    /You drop “yes, you have my vote”.*No leader was elected.*leader of term 3/s
+    /You drop “yes, you have my vote”.*(No leader was elected|has voted but heard of no winner).*leader of term 3/s
   )
   const { deeds } = readLink(formatLink({ seed: 7, deeds: playground.performedActions }))
   t.equal(play(deeds, 5000 * ms).playground.hash, playground.hash)
