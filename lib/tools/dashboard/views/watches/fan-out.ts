@@ -10,7 +10,9 @@ import { type Arrival, type Delivery, findDelivery, hasGap, type Sought, storeCa
 import {
   closedWatch,
   isCut,
+  type LossPeriod,
   linkObstacleOf,
+  lossObstacleOf,
   lostMessage,
   type Obstacle,
   obstacleOf,
@@ -55,11 +57,19 @@ export class FanOut {
   readonly #history: ClusterHistory
   readonly #index: WatchIndex
   readonly #rules: readonly RulePeriod[]
+  readonly #losses: readonly LossPeriod[]
 
-  constructor(history: ClusterHistory, index: WatchIndex, rules: readonly RulePeriod[], write: Write) {
+  constructor(
+    history: ClusterHistory,
+    index: WatchIndex,
+    rules: readonly RulePeriod[],
+    losses: readonly LossPeriod[],
+    write: Write
+  ) {
     this.#history = history
     this.#index = index
     this.#rules = rules
+    this.#losses = losses
     this.write = write
     const watchers = index.watchersOf(write.resource).filter(watcher => this.#wasWatching(watcher))
     const servers = this.#serverAddresses(watchers).map(address => index.storeWatcherOf(address))
@@ -127,7 +137,7 @@ export class FanOut {
     const stop = stopOf(history, name, 'it', us)
     if (stop !== undefined || source === undefined) return stop
     if (!isApiserver(source)) return this.#storeObstacle(source, name, us)
-    const link = isExternal ? undefined : linkObstacleOf(history, source, name, 'its API server', us)
+    const link = isExternal ? undefined : this.#linkObstacle(source, name, 'its API server', us)
     const server = this.servers.find(({ watcher }) => watcher.name === source)
     return (
       (link?.what === 'cut' ? link : undefined) ??
@@ -137,10 +147,14 @@ export class FanOut {
     )
   }
 
+  #linkObstacle(from: string, to: string, sender: string, us: number): Obstacle | undefined {
+    return linkObstacleOf(this.#history, from, to, sender, us) ?? lossObstacleOf(this.#losses, from, to, us)
+  }
+
   #storeObstacle(member: string, server: string, us: number): Obstacle | undefined {
     const history = this.#history
     const direct =
-      stopOf(history, member, 'its store member', us) ?? linkObstacleOf(history, member, server, 'the store', us)
+      stopOf(history, member, 'its store member', us) ?? this.#linkObstacle(member, server, 'the store', us)
     if (direct !== undefined || this.member === undefined || !isCut(history, this.member, member, us)) return direct
     return obstacleOf('cut', 'it', `cut off from the store on ${machineOf(this.member)}`)
   }

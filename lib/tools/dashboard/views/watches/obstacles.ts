@@ -55,6 +55,41 @@ export function linkObstacleOf(
   return obstacleOf('slow', 'its link', `slowed to ${formatDurationUs(delayMs * 1000)}`)
 }
 
+/** A period during which links lost messages. They are given as `from>to`, where `*` stands for any machine. */
+export interface LossPeriod {
+  readonly id: string
+  readonly fromUs: number
+  toUs: number
+  readonly links: readonly string[]
+}
+
+export function lossPeriodsOf(history: ClusterHistory): LossPeriod[] {
+  const periods: LossPeriod[] = []
+  for (const { atUs, entry } of history.causes.records) {
+    if (entry.type !== 'fault' || entry.action !== 'lose') continue
+    const previous = periods.findLast(({ id }) => id === entry.id)
+    if (previous !== undefined) previous.toUs = Math.min(previous.toUs, atUs)
+    if (entry.phase !== 'ended')
+      periods.push({ id: entry.id, fromUs: atUs, toUs: Number.POSITIVE_INFINITY, links: entry.targets })
+  }
+  return periods
+}
+
+/** A connection sends a dropped message again, so a lossy link only makes it slow. */
+export function lossObstacleOf(
+  losses: readonly LossPeriod[],
+  from: string,
+  to: string,
+  us: number
+): Obstacle | undefined {
+  if (machineOf(from) === machineOf(to)) return undefined
+  const names = [linkOf(from, to), `${machineOf(from)}>*`, `*>${machineOf(to)}`, '*>*']
+  const isLossy = losses.some(
+    ({ fromUs, toUs, links }) => fromUs <= us && us < toUs && names.some(name => links.includes(name))
+  )
+  return isLossy ? obstacleOf('slow', 'its link', 'losing messages') : undefined
+}
+
 /** A period during which a rule for the API was active, with the actors whose requests or watches it has affected. */
 export interface RulePeriod {
   readonly id: string

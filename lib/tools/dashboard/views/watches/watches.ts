@@ -5,7 +5,7 @@ import type { ClusterHistory } from '../../../../observability/history/cluster/i
 import { addToMultimap } from '../../../../runtime/std/index.js'
 import { FanOut } from './fan-out.js'
 import { nameGroup, roleOf } from './grouping.js'
-import { type RulePeriod, rulePeriodsOf } from './obstacles.js'
+import { type LossPeriod, lossPeriodsOf, type RulePeriod, rulePeriodsOf } from './obstacles.js'
 import { FanOutLayout } from './picture.js'
 import { endOf, type Watcher, WatchIndex } from './watch-streams.js'
 import { chooseWrite, offeredWrites } from './write-choice.js'
@@ -23,6 +23,7 @@ export class Watches {
   readonly #history: ClusterHistory
   readonly #index: WatchIndex
   readonly #rules: readonly RulePeriod[]
+  readonly #losses: readonly LossPeriod[]
   /** A playback asks for the same write in every frame. */
   #lastLayout: FanOutLayout | undefined
 
@@ -30,6 +31,7 @@ export class Watches {
     this.#history = history
     this.#index = new WatchIndex(history)
     this.#rules = rulePeriodsOf(history)
+    this.#losses = lossPeriodsOf(history)
     this.writes = new WriteLog(history)
   }
 
@@ -52,7 +54,7 @@ export class Watches {
   }
 
   fanOutOf(write: Write): FanOut {
-    return new FanOut(this.#history, this.#index, this.#rules, write)
+    return new FanOut(this.#history, this.#index, this.#rules, this.#losses, write)
   }
 
   layoutOf(write: Write): FanOutLayout {

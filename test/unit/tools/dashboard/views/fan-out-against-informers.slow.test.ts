@@ -114,9 +114,9 @@ const cases = [
   ['an API server dies', '2490:kill:control-1/apiserver', '', undefined],
   ['a rule holds watches', '2000:api:worker-1/kube-proxy:watch=hold', '4000:heal', 'it is affected by the fault api-1'],
   ['a watcher is paused', '2000:pause:worker-1/kube-proxy', '4000:heal', 'it is paused'],
-  ['a node is cut off', '2000:cut:worker-2', '3500:heal', 'the message was lost'],
+  ['a node is cut off', '2000:cut:worker-2', '3500:heal', 'it is cut off from its API server'],
   ['a link is slow', '2000:slow:worker-3:by=200ms', '5000:heal', /^its link is slowed to 20\d ms$/],
-  ['a link loses messages', '2000:lose:worker-1:share=0.5', '3500:heal', 'the message was lost'],
+  ['a link loses messages', '2000:lose:worker-1:share=0.5', '3500:heal', 'its link is losing messages'],
   ['a link reorders messages', '2000:reorder:worker-1', '3500:heal', undefined],
   ['a link duplicates messages', '2000:duplicate:worker-1', '3500:heal', undefined]
 ] as const
