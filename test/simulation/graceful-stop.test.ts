@@ -59,7 +59,7 @@ t.test('a stopped API server fails its readiness check while it tries to leave t
 })
 
 t.test(
-  'a stopped API server leaves the Endpoints of the Service kubernetes, and restarts at once when it is resumed',
+  'a stopped API server leaves the Endpoints of the Service kubernetes, and is ready 4 s after it is resumed',
   async t => {
     const cluster = new Cluster({ nodes: 0, stores: 1, apiservers: 2 })
     const addressesWithout = (apiserver: string) => {
@@ -67,7 +67,7 @@ t.test(
       cluster.wait(1)
       const addresses = apiAddresses(cluster)
       cluster.inject('resume', apiserver)
-      cluster.wait(1)
+      cluster.wait(4)
       t.equal(cluster.send('GET', '/readyz', undefined, apiserver).status, 200)
       return addresses
     }

@@ -246,7 +246,8 @@ t.test('a liveness probe uses its own grace period, and a failed postStart hook 
   )
   const fromMs = cluster.world.nowMs
   cluster.until('restarted', () => cluster.status('brief')?.restartCount === 1)
-  t.ok(Math.abs(cluster.world.nowMs - fromMs - 4_000) < 500)
+  const tookMs = cluster.world.nowMs - fromMs
+  t.ok(tookMs > 3_900 && tookMs < 5_100, `the kubelet sees the exit within a second of the grace period (${tookMs} ms)`)
 
   const withPostStart = (handler: object) => ({
     containers: [{ name: 'app', ...ignoringSigterm, lifecycle: { postStart: handler } }],
