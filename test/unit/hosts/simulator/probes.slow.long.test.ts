@@ -60,6 +60,7 @@ t.test('a node that cannot reach the API keeps calling an endpoint that was remo
     }
   }
   const steps = [
+    { wait: '2s' }, // The syncs of kube-proxy are a second apart, so it may not have both endpoints yet.
     { fault: { action: 'partition', targets: ['worker-1', 'control-0'] } },
     { patch: 'daemonset/web', with: onlyFirst },
     { wait: '8s' }
