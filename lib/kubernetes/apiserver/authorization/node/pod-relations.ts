@@ -4,13 +4,13 @@
 // The index is updated lazily from the watch cache, only when a kubelet's request needs it.
 
 import {
+  type Kind,
   type PersistentVolume,
   type Pod,
   persistentVolumeKind,
   podCertificateRequestKind,
   podKind
 } from '../../../kinds/index.js'
-import { prefixOf } from '../../resources/catalogue.js'
 import type { CacheEntry } from '../../storage/watch-cache/entry.js'
 import type { Cacher, WatchCache } from '../../storage/watch-cache/watch-cache.js'
 
@@ -56,15 +56,19 @@ export class PodRelations {
     return isFound
   }
 
+  /** A kubelet reads a pod before each write of its status, so this must not parse pods for the index. */
   hostsPod(node: string, namespace: string, name: string): boolean {
-    this.#catchUp()
-    return this.#nodeByPod.get(`${prefixOf(podKind)}${namespace}/${name}`) === node
+    return this.#nodeOf(podKind, namespace, name) === node
   }
 
   /** Whether the PodCertificateRequest belongs to a pod on the node. */
   ownsCertificateRequest(node: string, namespace: string, name: string): boolean {
-    const cacher = this.#cache.cacherOf(podCertificateRequestKind) as Cacher | undefined
-    return cacher?.get(`${cacher.prefix}${namespace}/${name}`)?.field('spec.nodeName') === node
+    return this.#nodeOf(podCertificateRequestKind, namespace, name) === node
+  }
+
+  #nodeOf(kind: Kind, namespace: string, name: string): string | undefined {
+    const cacher = this.#cache.cacherOf(kind) as Cacher | undefined
+    return cacher?.get(`${cacher.prefix}${namespace}/${name}`)?.field('spec.nodeName')
   }
 
   #catchUp(): void {
