@@ -3,7 +3,6 @@
 
 import type { Pod } from '../../kubernetes/kinds/index.js'
 import type {
-  ContainerConfig,
   ContainerReport,
   MinimalContainerConfig,
   RunOnDisk,
@@ -38,20 +37,20 @@ const relistTimeoutMs = 2_000
 const attemptsMax = 40 // Attempts to reach an actor while its thread starts.
 export const retryDelayMs = 50
 
-export abstract class ActorRuntime<Config extends MinimalContainerConfig = ContainerConfig> {
-  readonly #ctx: ActorRuntimeContext
-  readonly #options: ActorRuntimeOptions
+export abstract class ActorRuntime<Options extends ActorRuntimeOptions, Config extends MinimalContainerConfig> {
+  protected readonly ctx: ActorRuntimeContext
+  protected readonly options: Options
   readonly #runsOnDisk = new Map<string, readonly RunOnDisk[]>() // Keyed by the pod's UID.
   #reports: readonly ContainerReport[] = []
 
-  constructor(ctx: ActorRuntimeContext, options: ActorRuntimeOptions) {
-    this.#ctx = ctx
-    this.#options = options
+  constructor(ctx: ActorRuntimeContext, options: Options) {
+    this.ctx = ctx
+    this.options = options
   }
 
   *recover(): Flow<boolean> {
-    const { ensureStarted, isUnused, onRunning, onUnresponsive, shim } = this.#options
-    const found = yield* ask(this.#ctx.port(podDiskPort), queryTimeoutMs, 'list')
+    const { ensureStarted, isUnused, onRunning, onUnresponsive, shim } = this.options
+    const found = yield* ask(this.ctx.port(podDiskPort), queryTimeoutMs, 'list')
     for (const { uid, runs } of found.ok ? found.value : []) this.#runsOnDisk.set(uid, runs)
     if (isUnused === true) return true
     const health = yield* this.relist()
@@ -66,7 +65,7 @@ export abstract class ActorRuntime<Config extends MinimalContainerConfig = Conta
   }
 
   *relist(): Flow<'up' | 'dead' | 'hung'> {
-    const listed: Outcome<readonly ContainerReport[]> = yield* ask(this.#options.actor, relistTimeoutMs, 'list')
+    const listed: Outcome<readonly ContainerReport[]> = yield* ask(this.options.actor, relistTimeoutMs, 'list')
     if (!listed.ok) return listed.error.code === 'unreachable' || listed.error.code === 'down' ? 'dead' : 'hung'
     this.#reports = listed.value
     return 'up'
@@ -95,12 +94,12 @@ export abstract class ActorRuntime<Config extends MinimalContainerConfig = Conta
   /** Leaves a record of a container that writes no log. */
   protected recordOnDisk({ id, name, attempt, pod: { uid } }: Config): void {
     this.#runsOnDisk.set(uid, [{ id, name, attempt }])
-    this.#ctx.tell(this.#ctx.port(podDiskPort), 'createLog', { id, name, attempt, uid })
+    this.ctx.tell(this.ctx.port(podDiskPort), 'createLog', { id, name, attempt, uid })
   }
 
   removePodFiles(uid: string): void {
     this.#runsOnDisk.delete(uid)
-    this.#ctx.tell(this.#ctx.port(podDiskPort), 'removePod', { uid })
+    this.ctx.tell(this.ctx.port(podDiskPort), 'removePod', { uid })
   }
 
   // Only real containers need a sandbox.
@@ -122,27 +121,27 @@ export abstract class ActorRuntime<Config extends MinimalContainerConfig = Conta
   removeSandbox(_uid: string): void {}
 
   *start(config: Config): Flow<Outcome<ContainerReport>> {
-    const started = yield* this.askRuntime(() => ask(this.#options.actor, runtimeTimeoutMs, 'start', config))
+    const started = yield* this.askRuntime(() => ask(this.options.actor, runtimeTimeoutMs, 'start', config))
     if (started.ok || started.error.definite) return started
     // The container would keep the ports that its replacement needs. A runtime that hangs may yet start it.
     this.remove(config.id)
-    this.#ctx.tell(this.#options.actor, 'remove', { id: config.id })
+    this.ctx.tell(this.options.actor, 'remove', { id: config.id })
     return started
   }
 
   setPaused(id: string, isPaused: boolean): Flow<Outcome<void>> {
-    return ask(this.#options.shim, queryTimeoutMs, 'setPaused', { id, isPaused })
+    return ask(this.options.shim, queryTimeoutMs, 'setPaused', { id, isPaused })
   }
 
   remove(id: string): void {
     this.#reports = this.#reports.filter(({ config }) => config.id !== id)
-    this.#ctx.tell(this.#options.shim, 'remove', { id })
+    this.ctx.tell(this.options.shim, 'remove', { id })
   }
 
   /** Sends a request to the runtime's actor, and reports whether it has responded. */
   protected *askRuntime<T>(request: () => Flow<Outcome<T>>): Flow<Outcome<T>> {
     const outcome = yield* this.askWithStartup(request)
-    if (outcome.ok) this.#options.onRunning()
+    if (outcome.ok) this.options.onRunning()
     return outcome
   }
 
@@ -153,9 +152,9 @@ export abstract class ActorRuntime<Config extends MinimalContainerConfig = Conta
       if (outcome.ok) return outcome
       const { code, definite } = outcome.error
       const isLast = !definite || attempt === attemptsMax
-      if (isLast) this.#options.onUnresponsive()
+      if (isLast) this.options.onUnresponsive()
       if (isLast || (code !== 'unreachable' && code !== 'overloaded')) return outcome
-      if (code === 'unreachable') this.#options.ensureStarted?.()
+      if (code === 'unreachable') this.options.ensureStarted?.()
       yield* sleep('monotonic', retryDelayMs)
     }
   }

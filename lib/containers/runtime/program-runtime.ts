@@ -1,6 +1,7 @@
 // The operations of a `ContainerRuntime` whose containers run programs, and are each an actor on another thread.
 
 import type {
+  ContainerConfig,
   ContainerSession,
   ExecCommand,
   ExecResult,
@@ -15,7 +16,6 @@ import type {
 import { ask, type Flow, type Outcome, open, type Ref, type Source, sleep } from '../../runtime/actor/index.js'
 import {
   ActorRuntime,
-  type ActorRuntimeContext,
   type ActorRuntimeOptions,
   queryTimeoutMs,
   retryDelayMs,
@@ -31,45 +31,40 @@ const signalTimeoutMs = 2_000
 const refreshAttemptsMax = 5
 const refreshTimeoutMs = 20_000
 
-export abstract class ProgramRuntime extends ActorRuntime {
-  readonly #ctx: ActorRuntimeContext
-  readonly #options: ActorRuntimeOptions
+export abstract class ProgramRuntime<Options extends ActorRuntimeOptions> extends ActorRuntime<
+  Options,
+  ContainerConfig
+> {
   /**
    * The IDs of paused containers. A container's actor may be frozen along with it, in which case a request to that
    * actor would time out.
    */
   readonly #paused = new Set<string>()
 
-  constructor(ctx: ActorRuntimeContext, options: ActorRuntimeOptions) {
-    super(ctx, options)
-    this.#ctx = ctx
-    this.#options = options
-  }
-
   openVolume(volume: VolumeFiles): Flow<Outcome<OpenedVolume>> {
-    return this.askWithStartup(() => ask(this.#options.shim, runtimeTimeoutMs, 'openVolume', volume))
+    return this.askWithStartup(() => ask(this.options.shim, runtimeTimeoutMs, 'openVolume', volume))
   }
 
   *prepareHostPath(volume: VolumeFiles, type: string, mountAt?: string): Flow<string | undefined> {
     const request = { volume, type, ...(mountAt !== undefined && { mountAt }) }
     const provided = yield* this.askWithStartup<void>(() =>
-      ask(this.#options.shim, runtimeTimeoutMs, 'provide', request)
+      ask(this.options.shim, runtimeTimeoutMs, 'provide', request)
     )
     return provided.ok ? undefined : provided.error.detail
   }
 
   *readVolumeFile(file: VolumeFile): Flow<Uint8Array | null> {
-    const read = yield* ask(this.#options.shim, queryTimeoutMs, 'readVolumeFile', file)
+    const read = yield* ask(this.options.shim, queryTimeoutMs, 'readVolumeFile', file)
     return read.ok ? read.value : null
   }
 
   *measureVolumes(names: readonly string[]): Flow<Readonly<Record<string, number>>> {
-    const measured = yield* ask(this.#options.shim, queryTimeoutMs, 'measure', { names })
+    const measured = yield* ask(this.options.shim, queryTimeoutMs, 'measure', { names })
     return measured.ok ? measured.value : {}
   }
 
   removeVolume(name: string): void {
-    this.#ctx.tell(this.#options.shim, 'forget', { name })
+    this.ctx.tell(this.options.shim, 'forget', { name })
   }
 
   override *setPaused(id: string, isPaused: boolean): Flow<Outcome<void>> {
@@ -81,13 +76,13 @@ export abstract class ProgramRuntime extends ActorRuntime {
 
   // This uses `ask` with retries rather than `tell`, because a lost signal would cost a whole grace period.
   stop(id: string, signal: SignalName | undefined): void {
-    if (this.#paused.has(id) && signal !== 'SIGKILL') return this.#ctx.tell(this.#address(id), 'stop', { signal })
-    this.#ctx.run(this.#retrySignal(() => ask(this.#address(id), signalTimeoutMs, 'stop', { signal })))
+    if (this.#paused.has(id) && signal !== 'SIGKILL') return this.ctx.tell(this.#address(id), 'stop', { signal })
+    this.ctx.run(this.#retrySignal(() => ask(this.#address(id), signalTimeoutMs, 'stop', { signal })))
     if (this.#paused.has(id)) this.onKilledWhilePaused?.(id)
   }
 
   crash(id: string, exitCode: number): void {
-    this.#ctx.run(this.#retrySignal(() => ask(this.#address(id), signalTimeoutMs, 'crash', { exitCode })))
+    this.ctx.run(this.#retrySignal(() => ask(this.#address(id), signalTimeoutMs, 'crash', { exitCode })))
     if (this.#paused.has(id)) this.onKilledWhilePaused?.(id)
   }
 
@@ -108,14 +103,13 @@ export abstract class ProgramRuntime extends ActorRuntime {
   }
 
   refreshVolumes(volumes: readonly VolumeFiles[]): void {
-    this.#ctx.run(this.#refresh(volumes))
+    this.ctx.run(this.#refresh(volumes))
   }
 
-  // If the shim has died, no retry is needed, because its containers restart with the current volume
-  // contents.
+  // If the shim has died, no retry is needed, because its containers restart with the current volume contents.
   *#refresh(volumes: readonly VolumeFiles[]): Flow<void> {
     for (let attempt = 1; attempt <= refreshAttemptsMax; attempt++) {
-      const outcome = yield* ask(this.#options.shim, refreshTimeoutMs, 'refresh', volumes)
+      const outcome = yield* ask(this.options.shim, refreshTimeoutMs, 'refresh', volumes)
       if (outcome.ok || outcome.error.code === 'unreachable') return
       yield* sleep('monotonic', retryDelayMs)
     }
@@ -132,7 +126,7 @@ export abstract class ProgramRuntime extends ActorRuntime {
 
   /** A command needs the runtime, although its streams go straight to the container. */
   #ping(): Flow<Outcome<void>> {
-    return ask(this.#options.actor, runtimeTimeoutMs, 'ping')
+    return ask(this.options.actor, runtimeTimeoutMs, 'ping')
   }
 
   /** Waits until the container is not paused or the timeout expires. Returns how much of the timeout is left. */
@@ -179,10 +173,10 @@ export abstract class ProgramRuntime extends ActorRuntime {
       const opened: Outcome<Source<Uint8Array>> = yield* open(this.#address(id), queryTimeoutMs, 'logs', options)
       if (opened.ok || (opened.error.code !== 'unreachable' && !this.#paused.has(id))) return opened
     }
-    return yield* open(this.#ctx.port(podDiskPort), queryTimeoutMs, 'readLog', { id, options })
+    return yield* open(this.ctx.port(podDiskPort), queryTimeoutMs, 'readLog', { id, options })
   }
 
   #address(id: string): Ref<RunningContainer> {
-    return containerAddress(this.#options.machine, id)
+    return containerAddress(this.options.machine, id)
   }
 }

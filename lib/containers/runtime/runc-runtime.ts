@@ -16,17 +16,12 @@ import type {
   SandboxConfig,
   SandboxReport
 } from '../../kubernetes/kubelet/index.js'
-import { ask, type Flow, type Outcome, open, type Ref } from '../../runtime/actor/index.js'
+import { ask, type Flow, type Outcome, open } from '../../runtime/actor/index.js'
 import { credentialsForImage, formatImage, invalidImageNameMessage, parseImage } from '../registry/index.js'
-import {
-  type ActorRuntimeContext,
-  type ActorRuntimeOptions,
-  queryTimeoutMs,
-  runtimeTimeoutMs
-} from './actor-runtime.js'
+import { type ActorRuntimeOptions, queryTimeoutMs, runtimeTimeoutMs } from './actor-runtime.js'
 import { type CpuSample, nextCpuSample } from './cpu-rate.js'
 import { ProgramRuntime } from './program-runtime.js'
-import { containerAddress, type LimitedContainer, type RuntimeProtocol, runcAddress } from './protocol.js'
+import { containerAddress, type LimitedContainer, runcAddress } from './protocol.js'
 import { PullRecords } from './pull-credential-records.js'
 
 export interface RuncRuntimeOptions extends ActorRuntimeOptions {
@@ -45,23 +40,14 @@ export const runcCapabilities: RuntimeCapabilities = {
   namespaces: true
 }
 
-export class RuncRuntime extends ProgramRuntime implements ContainerRuntime {
+export class RuncRuntime extends ProgramRuntime<RuncRuntimeOptions> implements ContainerRuntime {
   readonly name = 'runc'
   readonly capabilities = runcCapabilities
-  readonly #ctx: ActorRuntimeContext
-  readonly #options: RuncRuntimeOptions
   readonly #pullRecords = new PullRecords()
-  readonly #actor: Ref<RuntimeProtocol>
+  readonly #actor = runcAddress(this.options.machine)
   readonly #cpuSamples = new Map<string, CpuSample>() // Keyed by container ID.
   #sandboxes: readonly SandboxReport[] = []
   #status: RuntimeStatus | undefined
-
-  constructor(ctx: ActorRuntimeContext, options: RuncRuntimeOptions) {
-    super(ctx, options)
-    this.#ctx = ctx
-    this.#options = options
-    this.#actor = runcAddress(options.machine)
-  }
 
   get status(): RuntimeStatus | undefined {
     return this.#status
@@ -73,7 +59,7 @@ export class RuncRuntime extends ProgramRuntime implements ContainerRuntime {
     const listed = yield* ask(this.#actor, queryTimeoutMs, 'listSandboxes')
     if (!listed.ok) return 'hung'
     this.#sandboxes = listed.value
-    this.#ctx.run(this.#readStatus())
+    this.ctx.run(this.#readStatus())
     return 'up'
   }
 
@@ -85,7 +71,7 @@ export class RuncRuntime extends ProgramRuntime implements ContainerRuntime {
     const status = { version: `${this.name}://${version.value}`, images }
     if (JSON.stringify(status) === JSON.stringify(this.#status)) return
     this.#status = status
-    this.#options.onStatusChanged()
+    this.options.onStatusChanged()
   }
 
   // Sandboxes ------------------------------------------------------------------------------------------
@@ -98,7 +84,7 @@ export class RuncRuntime extends ProgramRuntime implements ContainerRuntime {
     const outcome: Outcome<SandboxReport> = yield* this.askRuntime(() =>
       ask(this.#actor, sandboxTimeoutMs, 'runSandbox', config)
     )
-    if (this.#status === undefined) this.#ctx.run(this.#readStatus())
+    if (this.#status === undefined) this.ctx.run(this.#readStatus())
     return outcome
   }
 
@@ -109,7 +95,7 @@ export class RuncRuntime extends ProgramRuntime implements ContainerRuntime {
   }
 
   override removeSandbox(uid: string): void {
-    this.#ctx.tell(this.#actor, 'removeSandbox', { uid })
+    this.ctx.tell(this.#actor, 'removeSandbox', { uid })
   }
 
   // Images ---------------------------------------------------------------------------------------------
@@ -157,7 +143,7 @@ export class RuncRuntime extends ProgramRuntime implements ContainerRuntime {
       if (result === undefined) return undefined
       if (typeof result !== 'string') {
         this.#pullRecords.add(result.imageId, 'auth' in pull ? pull.auth : undefined)
-        this.#ctx.run(this.#readStatus())
+        this.ctx.run(this.#readStatus())
         return toPullResult(result)
       }
       errors.add(result)
@@ -187,11 +173,9 @@ export class RuncRuntime extends ProgramRuntime implements ContainerRuntime {
   // Containers -----------------------------------------------------------------------------------------
 
   override *start(config: ContainerConfig): Flow<Outcome<ContainerReport>> {
-    const atMs = this.#ctx.nowMs
+    const atMs = this.ctx.nowMs
     const started = yield* super.start(config)
     if (started.ok) this.#cpuSamples.set(config.id, { atMs, cpuSeconds: 0, cpuCores: undefined })
-    // The container could still start, and would then run alongside the kubelet's next attempt.
-    else if (!started.error.definite) this.remove(config.id)
     return started
   }
 
@@ -201,7 +185,7 @@ export class RuncRuntime extends ProgramRuntime implements ContainerRuntime {
   }
 
   resize({ id, resources }: ContainerResize): Flow<Outcome<void>> {
-    return ask(containerAddress<LimitedContainer>(this.#options.machine, id), runtimeTimeoutMs, 'resize', resources)
+    return ask(containerAddress<LimitedContainer>(this.options.machine, id), runtimeTimeoutMs, 'resize', resources)
   }
 
   /**
@@ -214,7 +198,7 @@ export class RuncRuntime extends ProgramRuntime implements ContainerRuntime {
 
   #withCpuRate(id: string, usage: ObservedUsage | undefined): ObservedUsage {
     if (usage?.cpuSeconds === undefined) return usage ?? { cpuCores: 0, memoryBytes: 0, isWhole: true }
-    const sample = nextCpuSample(this.#cpuSamples.get(id), usage.cpuSeconds, this.#ctx.nowMs)
+    const sample = nextCpuSample(this.#cpuSamples.get(id), usage.cpuSeconds, this.ctx.nowMs)
     this.#cpuSamples.set(id, sample)
     return { ...usage, cpuCores: sample.cpuCores ?? 0 }
   }

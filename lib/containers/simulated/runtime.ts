@@ -20,7 +20,7 @@ import {
   type SessionResult,
   type SignalName
 } from '../../kubernetes/kubelet/index.js'
-import { delay, type Flow, type Outcome, type Ref } from '../../runtime/actor/index.js'
+import { delay, type Flow, type Outcome } from '../../runtime/actor/index.js'
 import { parseDuration } from '../../runtime/std/index.js'
 import { ActorRuntime, type ActorRuntimeContext, type ActorRuntimeOptions, shimAddress } from '../runtime/index.js'
 import type { SimulatedConfig, SimulatedShimProtocol } from './container-table.js'
@@ -47,21 +47,19 @@ export const simulatedCapabilities: RuntimeCapabilities = {
   namespaces: false
 }
 
-export class SimulatedRuntime extends ActorRuntime<SimulatedConfig> implements ContainerRuntime {
+export class SimulatedRuntime
+  extends ActorRuntime<SimulatedRuntimeOptions, SimulatedConfig>
+  implements ContainerRuntime
+{
   readonly name = 'simulated'
   readonly capabilities = simulatedCapabilities
   readonly model?: ProgramModel
-  readonly #ctx: ActorRuntimeContext
-  readonly #options: SimulatedRuntimeOptions
-  readonly #shim: Ref<SimulatedShimProtocol>
+  readonly #shim = shimAddress<SimulatedShimProtocol>(this.options.machine)
   /** When each modelled container listens, until it is seen to. It then goes on, even if the clock is set back. */
   readonly #listensAtMs = new Map<string, number>()
 
   constructor(ctx: ActorRuntimeContext, options: SimulatedRuntimeOptions) {
     super(ctx, options)
-    this.#ctx = ctx
-    this.#options = options
-    this.#shim = shimAddress(options.machine)
     if (options.listenAfterMs !== undefined) this.model = { hookMs, isListening: id => this.#isListening(id) }
   }
 
@@ -72,11 +70,11 @@ export class SimulatedRuntime extends ActorRuntime<SimulatedConfig> implements C
   }
 
   override isOnDisk(): boolean {
-    return this.#options.boot === 'restarted'
+    return this.options.boot === 'restarted'
   }
 
   override runsOnDisk(uid: string): readonly RunOnDisk[] {
-    return this.#options.boot === 'replaced' ? [] : super.runsOnDisk(uid)
+    return this.options.boot === 'replaced' ? [] : super.runsOnDisk(uid)
   }
 
   override removePodFiles(uid: string): void {
@@ -88,9 +86,9 @@ export class SimulatedRuntime extends ActorRuntime<SimulatedConfig> implements C
   }
 
   imageStatus(image: string): Flow<PullResult> {
-    const pulled = this.#options.pull(image)
+    const pulled = this.options.pull(image)
     return resolvedFlow(
-      pulled.ok || pulled.reason === 'InvalidImageName' || this.#options.isMissing(image)
+      pulled.ok || pulled.reason === 'InvalidImageName' || this.options.isMissing(image)
         ? pulled
         : this.standInFor(image)
     )
@@ -105,7 +103,7 @@ export class SimulatedRuntime extends ActorRuntime<SimulatedConfig> implements C
   }
 
   *startBare(config: MinimalContainerConfig, pod: Pod): Flow<Outcome<ContainerReport>> {
-    const { listenAfterMs, startDelayMs } = this.#options
+    const { listenAfterMs, startDelayMs } = this.options
     const annotation = this.model && pod.metadata.annotations?.[listenAfterAnnotation]
     const listensInMs = annotation === undefined ? listenAfterMs : parseDuration(annotation)
     if (this.model !== undefined && listensInMs === undefined)
@@ -127,12 +125,12 @@ export class SimulatedRuntime extends ActorRuntime<SimulatedConfig> implements C
   stop(id: string, signal: SignalName | undefined): void {
     if (signal === 'SIGKILL') return this.crash(id, killedCode)
     if (this.model !== undefined) this.#listensAtMs.set(id, Number.POSITIVE_INFINITY)
-    this.#ctx.tell(this.#shim, 'stop', { id })
+    this.ctx.tell(this.#shim, 'stop', { id })
   }
 
   crash(id: string, exitCode: number): void {
     if (this.model !== undefined) this.#listensAtMs.set(id, Number.POSITIVE_INFINITY)
-    this.#ctx.tell(this.#shim, 'crash', { id, exitCode })
+    this.ctx.tell(this.#shim, 'crash', { id, exitCode })
   }
 
   override remove(id: string): void {
@@ -180,7 +178,7 @@ export class SimulatedRuntime extends ActorRuntime<SimulatedConfig> implements C
   }
 
   #isListening(id: string): boolean {
-    if ((this.#listensAtMs.get(id) ?? 0) > this.#ctx.clusterMs) return false
+    if ((this.#listensAtMs.get(id) ?? 0) > this.ctx.clusterMs) return false
     this.#listensAtMs.delete(id)
     return true
   }

@@ -14,7 +14,7 @@ import {
   resolvedFlow
 } from '../../kubernetes/kubelet/index.js'
 import type { Flow, Outcome } from '../../runtime/actor/index.js'
-import { type ActorRuntimeContext, type ActorRuntimeOptions, ProgramRuntime, shimAddress } from '../runtime/index.js'
+import { type ActorRuntimeOptions, ProgramRuntime, shimAddress } from '../runtime/index.js'
 import { cgroupVolume, withCgroup } from './cgroup.js'
 import type { ShimProtocol } from './protocol.js'
 
@@ -30,36 +30,27 @@ export const standInCapabilities: RuntimeCapabilities = {
   namespaces: false
 }
 
-export class StandInRuntime extends ProgramRuntime implements ContainerRuntime {
+export class StandInRuntime extends ProgramRuntime<StandInRuntimeOptions> implements ContainerRuntime {
   readonly name = 'stand-in'
   readonly capabilities = standInCapabilities
-  readonly runsMocks: boolean
-  readonly #thaw: (id: string) => void
-  readonly #pull: (image: string) => PullResult
-
-  constructor(ctx: ActorRuntimeContext, options: StandInRuntimeOptions) {
-    super(ctx, options)
-    this.runsMocks = options.runsMocks === true
-    this.#pull = options.pull
-    this.#thaw = id => ctx.tell(shimAddress<ShimProtocol>(options.machine), 'resumeThread', { id })
-  }
+  readonly runsMocks = this.options.runsMocks === true
 
   protected override onKilledWhilePaused(id: string): void {
-    this.#thaw(id)
+    this.ctx.tell(shimAddress<ShimProtocol>(this.options.machine), 'resumeThread', { id })
   }
 
   standInFor(image: string): PulledImage | undefined {
-    const pulled = this.#pull(image)
+    const pulled = this.options.pull(image)
     return pulled.ok ? pulled : undefined
   }
 
   imageStatus(image: string): Flow<PullResult | undefined> {
-    const pulled = this.#pull(image)
+    const pulled = this.options.pull(image)
     return resolvedFlow(pulled.ok || pulled.reason === 'InvalidImageName' ? pulled : undefined)
   }
 
   pullImage(image: string): Flow<PullResult> {
-    return resolvedFlow(this.#pull(image))
+    return resolvedFlow(this.options.pull(image))
   }
 
   override start(config: ContainerConfig): Flow<Outcome<ContainerReport>> {

@@ -19,7 +19,7 @@ import type {
 import { Rejection } from './actor-definition.js'
 
 /** The default number of items by which a producer may be ahead of its consumer. */
-export const streamWindowDefault = 256
+const streamWindowDefault = 256
 
 /** Sends a request and waits up to `timeoutMs` for the reply. */
 export function* ask<Q, K extends AskName<Q>>(

@@ -54,8 +54,6 @@ export function describeMessage(message: MessageRecord): string {
       return 'ends the stream'
     case 'credit':
       return 'is ready for more items'
-    case 'ping':
-      return 'sends a ping about a waiting request'
     case 'cancel':
       return 'cancels the request'
     case 'down':
