@@ -1,6 +1,7 @@
 // Describes a Raft message twice: as a short label for the ring, and as a sentence that gives the reason.
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
+import { formatDurationUs } from '../../../../observability/history/story/index.js'
 import { type MessageRecord, parseRaftSummary, type RaftMessageSummary } from '../../../../runtime/trace/index.js'
 import { explainVoteRejection } from './election-reasons.js'
 import { memberName, raftMemberAt, termOfEntry, votesIn } from './raft-members.js'
@@ -10,6 +11,9 @@ export interface RaftMessageDescription {
   readonly label: string
   readonly sentence: string
 }
+
+/** A message that takes this long, as one that waits for a cut to heal does, may find its receiver in another state. */
+const lateUs = 50_000
 
 export function describeRaftMessage(history: ClusterHistory, message: MessageRecord): RaftMessageDescription {
   // Members send messages in batches. We describe every election message of a batch or, if there is none, its most
@@ -117,6 +121,9 @@ function describeReplicationMessage(
   }
 }
 
+const describeDelay = ({ sentUs, atUs }: MessageRecord): string =>
+  atUs - sentUs < lateUs ? '' : ` It arrives ${formatDurationUs(atUs - sentUs)} later.`
+
 function describeAppendOrHeartbeat(
   history: ClusterHistory,
   message: MessageRecord,
@@ -124,8 +131,10 @@ function describeAppendOrHeartbeat(
 ): RaftMessageDescription {
   const [from, to] = [memberName(message.from), memberName(message.to)]
   const receiver = raftMemberAt(history, message.to, message.sentUs)
+  const delay = describeDelay(message)
   const effect = (usualEffect: string): string => {
     if (message.isLost === true || receiver?.state !== 'running') return ''
+    if (delay !== '') return delay
     if (receiver.term > term) return ` But ${to} is already in term ${receiver.term} and will reject it.`
     return receiver.leader === message.from ? usualEffect : ` This tells ${to} who is the leader of term ${term}.`
   }
@@ -139,7 +148,7 @@ function describeAppendOrHeartbeat(
       termOfEntry(raftMemberAt(history, message.to, us), first)
     )
     const isReplacing = before !== undefined && after !== undefined && before !== after
-    const replaced = ` ${to} discards its own entries from ${first} on, because they were never committed.`
+    const replaced = `${delay} ${to} discards its own entries from ${first} on, because they were never committed.`
     return {
       kind: 'entries',
       label,
