@@ -11,6 +11,16 @@ import { hashToken, matchOutput } from './match-output.js'
 const blockSeparator = '\x1e'
 const failureMarker = '\x1f'
 const shellMsMax = 500_000
+/** Keeps a page's commands away from any other cluster. Without a kubeconfig, kubectl would try localhost:8080. */
+const ownClusterOnly = `
+kubectl() { command kubectl --kubeconfig "\${KUBECONFIG:-$PWD/.kabuki/kubeconfig}" "$@"; }
+kabuki() {
+  command kabuki "$@" && return
+  local code=$?
+  [ "$1" = up ] && exit $code
+  return $code
+}
+`
 
 /** `variablePattern` matches the tokens that may differ from the page. */
 export async function runCommandBlocks(t, blocks, variablePattern = hashToken) {
@@ -58,11 +68,11 @@ async function runInShell(t, script) {
   )
   symlinkSync(resolve('examples'), join(directory, 'examples'))
   chmodSync(kabuki, 0o755)
-  const { NODE_OPTIONS: _, ...env } = process.env
+  const { NODE_OPTIONS: _, KUBECONFIG: _kubeconfig, ...env } = process.env
   const PATH = [directory, dirname(kubectlPath()), env.PATH].join(delimiter)
   const run = script => {
     const stdio = ['ignore', 'pipe', 'inherit']
-    const child = spawn('bash', ['-c', script], {
+    const child = spawn('bash', ['-c', ownClusterOnly + script], {
       cwd: directory,
       env: { ...env, ...kubectlEnv(directory), PATH },
       stdio,
