@@ -12,15 +12,7 @@ const blockSeparator = '\x1e'
 const failureMarker = '\x1f'
 const shellMsMax = 500_000
 /** Keeps a page's commands away from any other cluster. Without a kubeconfig, kubectl would try localhost:8080. */
-const ownClusterOnly = `
-kubectl() { command kubectl --kubeconfig "\${KUBECONFIG:-$PWD/.kabuki/kubeconfig}" "$@"; }
-kabuki() {
-  command kabuki "$@" && return
-  local code=$?
-  [ "$1" = up ] && exit $code
-  return $code
-}
-`
+const ownClusterOnly = `kubectl() { command kubectl --kubeconfig "\${KUBECONFIG:-$PWD/.kabuki/kubeconfig}" "$@"; }\n`
 
 /** `variablePattern` matches the tokens that may differ from the page. */
 export async function runCommandBlocks(t, blocks, variablePattern = hashToken) {
@@ -62,10 +54,9 @@ async function runInShell(t, script) {
   const directory = mkdtempSync(join(tmpdir(), 'kabuki-lessons-'))
   const kabuki = join(directory, 'kabuki')
   const ports = `--port ${portStart} --page-port ${portStart + 5}`
-  writeFileSync(
-    kabuki,
-    `#!/bin/sh\n[ "$1" = up ] && set -- "$@" ${ports}\nexec '${process.execPath}' '${command}' "$@"\n`
-  )
+  const program = `'${process.execPath}' '${command}' "$@"`
+  // If the cluster does not start, the script's process group ends.
+  writeFileSync(kabuki, `#!/bin/sh\n[ "$1" = up ] || exec ${program}\n${program} ${ports} || kill 0\n`)
   symlinkSync(resolve('examples'), join(directory, 'examples'))
   chmodSync(kabuki, 0o755)
   const { NODE_OPTIONS: _, KUBECONFIG: _kubeconfig, ...env } = process.env
