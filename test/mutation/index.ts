@@ -7,6 +7,7 @@ import { authMutations } from './mutations/auth.js'
 import { controllerMutations } from './mutations/controllers.js'
 import { diskMutations } from './mutations/disk.js'
 import { managedKindMutations } from './mutations/disruptions-workloads-volumes-and-addresses.js'
+import { kubeletMutations } from './mutations/kubelet.js'
 import { leaseMutations } from './mutations/lease.js'
 import { membershipMutations } from './mutations/membership.js'
 import { mvccMutations } from './mutations/mvcc.js'
@@ -28,5 +29,6 @@ export const mutations: readonly Mutation[] = [
   ...apiMutations,
   ...controllerMutations,
   ...managedKindMutations,
+  ...kubeletMutations,
   ...actorMutations
 ]

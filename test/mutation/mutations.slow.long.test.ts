@@ -18,14 +18,14 @@ import { type MutationWorkload, mutationWorkloads, type runners } from './worklo
 tuneForShortSimulations()
 
 const concurrency = 2
-const controlSeeds = { raft: 100, 'request-reply': 20, store: 4, lease: 10, auth: 6, cluster: 1 }
+const controlSeeds = { raft: 100, 'request-reply': 20, store: 4, lease: 10, auth: 6, node: 5, cluster: 1 }
 /** A mutation's seed limit must be at least this multiple of the average number of seeds needed to detect it. */
 const seedsSafetyFactor = 5
 /**
  * The number of mutations that `npm run test:slow` tries per runner. A Raft run is cheap, but a cluster run takes about
  * a second.
  */
-const sampleSizeByRunner = { raft: 3, 'request-reply': 1, store: 1, lease: 0, auth: 0, cluster: 0 }
+const sampleSizeByRunner = { raft: 3, 'request-reply': 1, store: 1, lease: 0, auth: 0, node: 0, cluster: 0 }
 
 /**
  * Selects the mutations that are detected fastest, such that each covers a new guarantee. Except for the cheap Raft

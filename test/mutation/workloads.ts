@@ -6,6 +6,8 @@
 
 import type { ClusterRunConfig, StoreMix, StoreRunConfig } from '../../lib/tools/sim-command/workloads/index.js'
 import type { RaftFuzzOptions } from '../unit/store/raft/fuzzer.js'
+import type { ClusterPlan } from './cluster-seed.js'
+import type { NodePlan } from './node-seed.js'
 import type { RequestReplyPlan } from './request-reply-seed.js'
 
 /** The part of a runner's result that the mutation tests read. */
@@ -20,6 +22,7 @@ export const runners = {
   store: 'test/mutation/store-seed.ts',
   lease: 'test/mutation/lease-seed.ts',
   auth: 'test/mutation/auth-seed.ts',
+  node: 'test/mutation/node-seed.ts',
   cluster: 'test/mutation/cluster-seed.ts'
 } as const
 
@@ -33,7 +36,8 @@ export type MutationWorkload =
   | WorkloadFor<'store', StoreRunConfig>
   | WorkloadFor<'lease', StoreRunConfig>
   | WorkloadFor<'auth', StoreRunConfig>
-  | WorkloadFor<'cluster', ClusterRunConfig>
+  | WorkloadFor<'node', NodePlan>
+  | WorkloadFor<'cluster', ClusterPlan>
 
 const shortTimeouts = { heartbeatTicks: 1, electionTicks: 3, electionJitterTicks: 4 }
 const zoo = { clusterId: 'zoo', heartbeatIntervalMs: 80, electionTimeoutMs: 400 }
@@ -94,8 +98,9 @@ const deploymentMix: ClusterRunConfig['mix'] = {
 
 const managedKindsMix: ClusterRunConfig['mix'] = { ...deploymentMix, deployment: 0, managed: 100 }
 
-/** Makes the controllers lag by connecting them to a remote API server over links that reorder messages. */
-const laggingControllers: Partial<ClusterRunConfig> = {
+/** Makes the controllers lag by delaying their watches, and by connecting them to a remote API server over slow links. */
+const laggingControllers: Partial<ClusterPlan> = {
+  lag: { resource: 'pods,persistentvolumes', delayMs: 400 },
   shape: { ...smallCluster, nodes: 2, stores: 1, apiservers: 2 },
   args: { 'controller-manager': { apiservers: ['control-1/apiserver', 'control-0/apiserver'] } },
   holds: false,
@@ -108,7 +113,7 @@ const laggingControllers: Partial<ClusterRunConfig> = {
   forMs: 7000,
   calmMs: 1000,
   journey: [],
-  troubles: ['reorder'],
+  troubles: ['slow'],
   troubleEveryMs: 150
 }
 
@@ -535,10 +540,10 @@ export const mutationWorkloads = {
       mix: deploymentMix,
       thinkMs: 200,
       timeoutMs: 2000,
-      forMs: 5000,
+      forMs: 15_000,
       calmMs: 1000,
       journey: ['killApiserver'],
-      journeyEveryMs: 700,
+      journeyEveryMs: 5000,
       troubles: []
     }
   },
@@ -563,11 +568,12 @@ export const mutationWorkloads = {
       troubles: []
     }
   },
-  // This runs controllers that reach their API server over links that reorder messages, and users who constantly change
+  // This runs controllers that see pods late and reach their API server over slow links, and users who constantly change
   // Deployments.
   rollouts: {
     runner: 'cluster',
     overrides: {
+      lag: { resource: 'pods', delayMs: 400 },
       shape: { ...smallCluster, stores: 1, apiservers: 2 },
       args: { 'controller-manager': { apiservers: ['control-1/apiserver', 'control-0/apiserver'] } },
       holds: false,
@@ -582,7 +588,7 @@ export const mutationWorkloads = {
       forMs: 4500,
       calmMs: 1000,
       journey: [],
-      troubles: ['reorder'],
+      troubles: ['slow'],
       troubleEveryMs: 150
     }
   },
@@ -593,7 +599,8 @@ export const mutationWorkloads = {
     overrides: {
       ...laggingControllers,
       users: 2,
-      forMs: 5000,
+      forMs: 9000,
+      troubles: [],
       mix: { ...managedKindsMix, deployment: 40 },
       kept: ['named', 'budget'],
       replicasMin: 3,
@@ -609,7 +616,7 @@ export const mutationWorkloads = {
   // This runs PersistentVolumeClaims that compete for a few volumes.
   volumeClaims: {
     runner: 'cluster',
-    overrides: { ...laggingControllers, kept: ['volume', 'claim'], thinkMs: 100, forMs: 4000 }
+    overrides: { ...laggingControllers, kept: ['volume', 'claim'], thinkMs: 100, forMs: 4000, troubles: [] }
   },
   // This runs nodes that run StatefulSet pods and are down for longer than their grace period.
   nodeOutages: {
@@ -639,6 +646,22 @@ export const mutationWorkloads = {
       mix: { ...deploymentMix, deployment: 0, service: 100 },
       thinkMs: 50,
       forMs: 5000
+    }
+  },
+  // This runs a kubelet whose pods start, exit and are deleted while its writes fail.
+  podStatuses: {
+    runner: 'node',
+    overrides: { pods: 8, failingShare: 0.5 }
+  },
+  // This runs actors that send numbered messages over connections, whose links fail and heal.
+  connections: {
+    runner: 'request-reply',
+    overrides: {
+      forMs: 3000,
+      troubleEveryMs: 300,
+      troubleLastsMsMax: 500,
+      troubles: ['partition', 'cut', 'slow', 'lose', 'duplicate', 'reorder'],
+      hasConnections: true
     }
   },
   // This runs an ordinary cluster for 40 s.

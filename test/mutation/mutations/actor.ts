@@ -18,5 +18,21 @@ export const actorMutations: readonly Mutation[] = [
     caught: { seeds: 10, of: 30 },
     seedsMax: 30,
     caughtBy: ['an answer is to the question that this life asked']
+  },
+  {
+    name: 'after a link has healed, new messages overtake those that wait for their retransmission',
+    modelledOn:
+      '[RFC 9293](https://www.rfc-editor.org/rfc/rfc9293#section-2.2) §2.2: TCP provides a reliable, in-order byte stream',
+    file: 'lib/runtime/actor/faulty-links.ts',
+    replace: [
+      [
+        'return this.#links.has(linkKeyOf(from, to)) || this.#isBlocked(from, to) ||',
+        'return this.#links.has(linkKeyOf(from, to)) || this.#isBlocked(from, to) &&'
+      ]
+    ],
+    workload: 'connections',
+    caught: { seeds: 19, of: 20 },
+    seedsMax: 10,
+    caughtBy: ['over a connection, messages arrive once and in order']
   }
 ]

@@ -24,8 +24,8 @@ export const authMutations: readonly Mutation[] = [
         'undefined as Failure | undefined'
       ],
       [
-        '    return raft.isLeader ?',
-        '    const { mvcc } = this.#deps.stateMachine\n    const denied = caller !== undefined && mvcc.auth.isEnabled ? checkCommandAccess(mvcc, caller, command) : undefined\n    if (denied !== undefined) return toRejection(denied)\n    return raft.isLeader ?',
+        '    return raft.isLeader &&',
+        '    const { mvcc } = this.#deps.stateMachine\n    const denied = caller !== undefined && mvcc.auth.isEnabled ? checkCommandAccess(mvcc, caller, command) : undefined\n    if (denied !== undefined) return toRejection(denied)\n    return raft.isLeader &&',
         'lib/store/member/kv/writes.ts'
       ],
       [
