@@ -16,6 +16,8 @@ export interface SimulatedClusterSpec {
     readonly ok: boolean
     readonly selected?: readonly { readonly name: string }[]
   }
+  /** If set, a kill of a restarting target is rejected instead of waiting, so it cannot land after a planned heal. */
+  readonly rejectsLateKills?: true
   /** If set, faults can lose, duplicate and reorder messages. By default, they travel over connections. */
   readonly sendsDatagrams?: true
   /** The restart policy of the supervisors. */

@@ -32,7 +32,10 @@ import { corruptMember, setDisks } from './disk-faults.js'
 import { componentsOf, machinesOf } from './topology.js'
 import { deferFlow, runSteps } from './virtual-time-generator-runner.js'
 
-export type SimulatedHostSpec = Pick<SimulatedClusterSpec, 'machines' | 'controllersOf' | 'sendsDatagrams'>
+export type SimulatedHostSpec = Pick<
+  SimulatedClusterSpec,
+  'machines' | 'controllersOf' | 'sendsDatagrams' | 'rejectsLateKills'
+>
 
 export interface SimulatedHostOptions {
   readonly world: World
@@ -229,7 +232,8 @@ export class SimulatedHost implements FaultHost {
   /** A kill waits for a target that is restarting. That of a nemesis does not, or it could land after the heal. */
   #killRejection(action: KillAction): HostResult<string | undefined> {
     const components = this.#components
-    const canWait = this.#options.isNemesis !== true && needsRunningTarget(action)
+    const { isNemesis, spec } = this.#options
+    const canWait = isNemesis !== true && spec.rejectsLateKills !== true && needsRunningTarget(action)
     if (!canWait || !components.isRestarting(action.target)) return components.killRejection(action)
     return this.#runFlow(function* () {
       for (let waitedMs = 0; waitedMs < restartMsMax && components.isRestarting(action.target); waitedMs += pollMs)

@@ -52,6 +52,7 @@ export function createSimulatedActors(
     machines: system.machines,
     policy: restartPolicy,
     sendsDatagrams: true,
+    rejectsLateKills: true,
     resources: new Map(),
     controllersOf: () => ({ ok: true }),
     rejectionOf: unsupportedFaultMessage,

@@ -7,7 +7,7 @@ import { SimulatedCluster } from '../../../../lib/faults/sim/index.js'
 import { isFault } from '../../../../lib/tools/dashboard/actions/index.js'
 import { formatLink, type PlaygroundLink, readLink } from '../../../../lib/tools/dashboard/playground/index.js'
 import { createSimulatedActors, faultNames, generateFaultSchedule } from '../../../../lib/tools/user-actors/index.js'
-import { loadSource, registerSource, simulateSeed } from './fixture-run-user-files.js'
+import { actorsImport, loadSource, registerSource, simulateSeed } from './fixture-run-user-files.js'
 
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1)
 const crashes = ['kill', 'fail-disk', 'fill-disk', 'slow-disk']
@@ -51,4 +51,17 @@ t.test('every kind of fault is injected, and a playground link reproduces the sa
       text: /^shutdown needs Kubernetes/
     })
   }
+})
+
+t.test('a kill of a restarting actor cannot land after the heal, and leave the run undecided', async t => {
+  const system = await loadSource(`${actorsImport}
+    export default defineSystem({
+      machines: { a: { one: start({ init: ctx => ctx.show({ isUp: true }), on: {} }) } },
+      faults: ['kill'], eventually: { up: facts => facts['a/one']?.isUp === true }
+    })`)
+  const seeds = Array.from({ length: 40 }, (_, seed) => seed)
+  t.strictSame(
+    seeds.filter(seed => simulateSeed(system, seed).verdict.unknown !== undefined),
+    []
+  )
 })
