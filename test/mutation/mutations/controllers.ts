@@ -31,7 +31,7 @@ export const controllerMutations: readonly Mutation[] = [
       ]
     ],
     workload: 'informers',
-    caught: { seeds: 8, of: 12 },
+    caught: { seeds: 2, of: 4 },
     seedsMax: 10,
     caughtBy: [
       'once all faults have ended, what an informer holds and has told its handlers is what there is',
@@ -50,7 +50,7 @@ export const controllerMutations: readonly Mutation[] = [
       ]
     ],
     workload: 'informers',
-    caught: { seeds: 7, of: 8 },
+    caught: { seeds: 4, of: 4 },
     seedsMax: 10,
     caughtBy: ['an informer tells its handlers of the changes of an object in their order, each once']
   },
@@ -61,7 +61,7 @@ export const controllerMutations: readonly Mutation[] = [
     file: 'lib/kubernetes/client/unobserved-write-tracker.ts',
     replace: [['first.sequence <= sequence', 'first.sequence < 0']],
     workload: 'rollouts',
-    caught: { seeds: 5, of: 18 },
+    caught: { seeds: 4, of: 4 },
     seedsMax: 20,
     caughtBy: ['a replica set never has more pods than were asked for, creations in doubt aside']
   },
