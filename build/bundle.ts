@@ -18,9 +18,17 @@ import { directImportsPlugin } from './dashboard/bypass-index-modules.js'
 import { checkout, dist, pathPattern } from './paths.js'
 
 /** Supervisors run in the main thread. The others here use the bundle of another actor. */
-const threadStarters = catalog.filter(
-  name => !['supervisor', 'controller', 'container', 'containers', 'prober', 'workload-clients'].includes(name)
-)
+const withoutBundle = [
+  'supervisor',
+  'controller',
+  'container',
+  'containers',
+  'etcd-storage',
+  'runc',
+  'prober',
+  'workload-clients'
+]
+const threadStarters = catalog.filter(name => !withoutBundle.includes(name))
 /** The actors in each thread's bundle, by the bundle's name. */
 const threadBundles: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(threadStarters.map(actor => [actor, [actor]])),

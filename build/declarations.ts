@@ -30,6 +30,9 @@ export async function emitDeclarations(): Promise<string> {
   return folder
 }
 
+/** tsc indents by four spaces, which are 4% of the declarations. */
+const indentWithTabs = (text: string): string => text.replace(/^( {4})+/gm, spaces => '\t'.repeat(spaces.length / 4))
+
 /** Writes `dist/types`, after the bundles. `emittedFolder` holds the output of `tsc`. */
 export function writeDeclarations(emittedFolder: string): void {
   const write = (path: string, text: string): void => {
@@ -40,7 +43,7 @@ export function writeDeclarations(emittedFolder: string): void {
   const reached = new Set(Object.keys(entryPoints).map(entryPoint => `${entryPoint}.d.ts`))
   for (const path of reached) {
     const text = readFileSync(join(emittedFolder, path), 'utf8')
-    write(path, text)
+    write(path, indentWithTabs(text))
     for (const [, module] of text.matchAll(relativeImport)) reached.add(join(dirname(path), `${module}.d.ts`))
   }
   for (const [entryPoint, bundle] of Object.entries(entryPoints))

@@ -27,6 +27,8 @@ export const sharedBundles = {
   'simulated-shim': ['simulated-shim', 'containers'],
   // They start on demand, and one bundle keeps the package smaller.
   dashboard: ['dashboard', 'prober', 'workload-clients'],
+  // Few clusters have these, and one bundle keeps the package smaller.
+  etcd: ['etcd', 'etcd-storage', 'runc'],
   kubelet: ['kubelet', 'kube-proxy'],
   'control-plane': ['store', 'apiserver', 'controller-manager', 'controller']
 } as const
@@ -40,6 +42,7 @@ export function bundleOf(actor: string, { threads, nodeThreads, runtime }: Layou
   if (nodeThreads === 'one' && actor === 'kube-proxy') return 'kubelet'
   if (actor === 'containers') return runtime === 'simulated' ? 'simulated-shim' : 'shim'
   if (actor === 'prober' || actor === 'workload-clients') return 'dashboard'
+  if (actor === 'etcd-storage' || actor === 'runc') return 'etcd'
   return actor === 'controller' ? 'controller-manager' : actor
 }
 
