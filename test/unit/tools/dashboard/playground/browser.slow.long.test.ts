@@ -283,8 +283,11 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
     // The messages that are still in flight arrive first. Their number depends on the seed's trace.
     let next = await step('ArrowRight')
     for (let steps = 0; steps < 10 && !next.includes('expires'); steps++) next = await step('ArrowRight')
-    t.match(next, new RegExp(`${candidate}'s timer expires again`))
-    const stateOf = (member: string): string => `${member}, ${member === candidate ? 'timed out' : 'follower'}, term 2`
+    // The seed also decides whose timer expires first.
+    const [timedOut] = /control-\d/.exec(next)
+    t.match(next, timedOut === candidate ? /'s timer expires again/ : /'s timer expires again|heard of no winner/)
+    const roles = { [candidate]: 'candidate', [timedOut]: 'timed out' }
+    const stateOf = (member: string): string => `${member}, ${roles[member] ?? 'follower'}, term 2`
     t.strictSame(await membersOn(page), ['control-0, down, term 1', stateOf('control-1'), stateOf('control-2')])
     await button('Play').tap()
     await button(/, leader, term [3-9]/).waitFor()
