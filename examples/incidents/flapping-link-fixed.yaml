@@ -5,15 +5,15 @@ cluster: { nodes: 0, preVote: true }
 probes:
   - { call: api/write, timeout: 500ms, answered: { atLeast: 60% }, longestOutage: { atMost: 250ms } }
 steps:
-  - fault: { action: partition, targets: [store:leader, store:follower], for: 4s }
+  - fault: { action: partition, targets: [store:leader, store:follower], for: 2500ms }
   - name: "outcome: the store never lacks a leader"
     expect: { parts: store, where: { leads: true }, count: 1 }
     for: 6s
-  - fault: { action: partition, targets: [store:leader, store:follower], for: 4s }
+  - fault: { action: partition, targets: [store:leader, store:follower], for: 2500ms }
   - name: "outcome: the store never lacks a leader"
     expect: { parts: store, where: { leads: true }, count: 1 }
     for: 6s
-  - fault: { action: partition, targets: [store:leader, store:follower], for: 4s }
+  - fault: { action: partition, targets: [store:leader, store:follower], for: 2500ms }
   - name: "outcome: the store never lacks a leader"
     expect: { parts: store, where: { leads: true }, count: 1 }
     for: 6s

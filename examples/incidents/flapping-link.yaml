@@ -18,19 +18,19 @@ cluster: { nodes: 0, preVote: false }
 probes:
   - { call: api/write, timeout: 500ms, answered: { atMost: 70% }, longestOutage: { atLeast: 300ms } }
 steps:
-  - fault: { action: partition, targets: [store:leader, store:follower], for: 4s }
+  - fault: { action: partition, targets: [store:leader, store:follower], for: 2500ms }
   - name: "symptom: the store loses its leader"
     wait: { parts: store, where: { leads: true }, count: 0 }
     within: 5s
   - wait: { parts: store, where: { standing: follower }, count: 2 }
   - wait: { calls: 5 }
-  - fault: { action: partition, targets: [store:leader, store:follower], for: 4s }
+  - fault: { action: partition, targets: [store:leader, store:follower], for: 2500ms }
   - name: "symptom: it loses the next leader too"
     wait: { parts: store, where: { leads: true }, count: 0 }
     within: 5s
   - wait: { parts: store, where: { standing: follower }, count: 2 }
   - wait: { calls: 5 }
-  - fault: { action: partition, targets: [store:leader, store:follower], for: 4s }
+  - fault: { action: partition, targets: [store:leader, store:follower], for: 2500ms }
   - name: "symptom: it loses a third leader"
     wait: { parts: store, where: { leads: true }, count: 0 }
     within: 5s

@@ -9,14 +9,14 @@
 #
 #   kabuki chaos run examples/incidents/slow-store-costs-lease.yaml --sim
 #   kabuki playground '#incident=slow-store-costs-lease'
-question: The store needs 2 s for each sync. Does the controller manager keep leading?
+question: The store needs 3 s for each sync. Does the controller manager keep leading?
 answer: No. Its renewals queue behind other writes and time out, so it exits after 10 s. That repeats whenever the store is slow.
 cluster: { nodes: 1, stores: 1 }
 steps:
-  - fault: { action: slow-disk, targets: [store], by: 2s, for: 40s }
+  - fault: { action: slow-disk, targets: [store], by: 3s, for: 40s }
   - wait: { parts: controller-manager, where: { leads: true }, count: 0 }
   - wait: { parts: controller-manager, where: { leads: true }, count: 1 }
-  - fault: { action: slow-disk, targets: [store], by: 2s, for: 40s }
+  - fault: { action: slow-disk, targets: [store], by: 3s, for: 40s }
   - wait: { parts: controller-manager, where: { leads: true }, count: 0 }
   - name: "symptom: the controller manager has lost its Lease again"
     expect: { parts: controller-manager, where: { leads: true }, count: 0 }
