@@ -80,7 +80,7 @@ interface QueuedAction {
 const batchMax = 10_000
 const unackedBatchesMax = 2
 const sliceUs = 20_000
-const fineSliceUs = 200 // The step at unlimited speed. It is small so that the moment to slow down is not missed.
+const fineSliceUs = 200 // The step before an election. It is small so that the moment to slow down is not missed.
 const progressIntervalUs = 500_000
 
 export class PlaygroundPlayer {
@@ -265,7 +265,7 @@ export class PlaygroundPlayer {
   // If the simulation cannot keep up, the backlog is dropped and the cluster runs slower than the requested speed.
   #play(elapsedMs: number, isOutOfTime: () => boolean): void {
     const { speed } = this.#pacing
-    const stepUs = Number.isFinite(speed) ? sliceUs : fineSliceUs
+    const stepUs = this.#pacing.awaitsElection ? fineSliceUs : sliceUs
     this.#dueUs = Number.isFinite(speed) ? this.#dueUs + elapsedMs * 1000 * speed : speed
     while (Math.floor(this.#dueUs) > this.nowUs) {
       this.#playground.run(Math.min(Math.floor(this.#dueUs), this.nowUs + stepUs))

@@ -32,6 +32,7 @@ const nameOf = (address: string): string => address.slice(address.indexOf('/') +
 export class SpeedController {
   speed: number
   #leader = ''
+  #term = 0
   #nextChange: { readonly atUs: number; readonly speed: number } | undefined
   #speedBeforeElection = defaultSpeed
   #speedBeforePause = 0
@@ -47,6 +48,11 @@ export class SpeedController {
     this.speed = showsStartup ? fastForwardSpeed : 0
   }
 
+  /** Whether playback is fast only until an election begins. */
+  get awaitsElection(): boolean {
+    return this.speed === fastForwardSpeed || (this.#awaitsTimeout && this.#nextChange !== undefined)
+  }
+
   /** Applies the user's choice and cancels automatic speed changes, unless the user only pauses and resumes. */
   setUserSpeed(speed: number): void {
     if (speed === this.speed) return
@@ -60,13 +66,15 @@ export class SpeedController {
   }
 
   handleRecord(record: TraceRecord): void {
-    if (this.#awaitsTimeout && record.what === 'actor' && record.state === 'running' && record.facts.leader === '')
+    // A timeout alone may start no election, because the other member can still ignore the pre-vote.
+    if (this.#awaitsTimeout && record.what === 'actor' && Number(record.facts.term) > this.#term)
       this.#slowForElection(record.atUs)
     if (record.what !== 'note') return
     const { atUs, address, event } = record
     if (event === 'started leading') this.#handleLeaseHolder(atUs, address)
     if (event === 'became leader') {
       this.#leader = address
+      this.#term = Number(record.fields.term)
       if (this.#isShowingStartup) this.#nextChange = { atUs: atUs + lingerUs, speed: startupSpeed }
       else if (this.#nextChange !== undefined)
         this.#nextChange = { atUs: atUs + lingerUs, speed: this.#speedBeforeElection }
