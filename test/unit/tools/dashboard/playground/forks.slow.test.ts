@@ -76,9 +76,13 @@ const contentOf = (history, us = history.untilUs) => ({
 const actionTextsOf = ({ history }) => history.events.filter(({ what }) => what === 'deed').map(({ text }) => text)
 
 const apply = { atUs: second, deed: { action: 'apply', text: webManifest } }
+const [firstCut, ...laterDeeds] = readLink(
+  'deeds=2000:cut:worker-1,2500:cut:worker-2,3000:heal:cut-1,3500:heal:cut-2'
+).deeds
 const run = {
   seed: 7,
-  deeds: [apply, ...readLink('deeds=2000:cut:worker-1,2500:cut:worker-2,3000:heal:cut-1,3500:heal:cut-2').deeds],
+  // The pods are created during the first cut, so that it holds up messages with any seed.
+  deeds: [firstCut, { ...apply, atUs: 2_100_000 }, ...laterDeeds],
   at: { atUs: 4 * second }
 }
 
