@@ -98,7 +98,7 @@ const deploymentMix: ClusterRunConfig['mix'] = {
 
 const managedKindsMix: ClusterRunConfig['mix'] = { ...deploymentMix, deployment: 0, managed: 100 }
 
-/** Makes the controllers lag by delaying their watches, and by connecting them to a remote API server over slow links. */
+/** Makes the controllers lag. Their watches are delayed, and their API server is behind a slow link. */
 const laggingControllers: Partial<ClusterPlan> = {
   lag: { resource: 'pods,persistentvolumes', delayMs: 400 },
   shape: { ...smallCluster, nodes: 2, stores: 1, apiservers: 2 },
@@ -568,8 +568,8 @@ export const mutationWorkloads = {
       troubles: []
     }
   },
-  // This runs controllers that see pods late and reach their API server over slow links, and users who constantly change
-  // Deployments.
+  // This runs controllers that see pods late and reach their API server over slow links, and users who constantly
+  // change Deployments.
   rollouts: {
     runner: 'cluster',
     overrides: {
