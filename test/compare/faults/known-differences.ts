@@ -4,6 +4,5 @@ export const knownDifferences: readonly string[] = [
   'API server, partition: a new pod is bound',
   'control machine, kill: a new Deployment is ready',
   'controller-manager, partition: waiting work is done',
-  'kubelet, restart after changes: a pod whose node selector no longer matches',
   'store quota: Leases'
 ]
