@@ -30,7 +30,9 @@ function countStalls(cluster: Cluster, count: number, send: (cluster: Cluster) =
 
 t.test('a follower with a slow disk stalls a third of the requests until it is healed', async t => {
   const cluster = startWithFault({}, 'slow-disk', ['control-2/store'], { delayMs: 2000 })
-  t.equal(countStalls(cluster, 12, write), 4)
+  // The components' own requests take their turns at the members too.
+  const stalledWrites = countStalls(cluster, 12, write)
+  t.ok(stalledWrites >= 3 && stalledWrites <= 6, `${stalledWrites} of 12 writes stall`)
   const stalledReads = countStalls(cluster, 30, read)
   t.ok(stalledReads >= 5 && stalledReads <= 15, `${stalledReads} of 30 reads stall`)
   cluster.inject('heal', [], { all: true })

@@ -143,10 +143,11 @@ t.test('deleting a pod runs preStop, sends SIGTERM, and sends SIGKILL after the 
   cluster.call('DELETE', '/api/v1/namespaces/default/pods/meek', {})
   cluster.call('DELETE', '/api/v1/namespaces/default/pods/deaf', { gracePeriodSeconds: 10 })
   cluster.until('meek is gone', () => cluster.pod('meek') === undefined)
-  t.ok(cluster.world.nowMs - from < 1_000)
+  // The kubelet sees an exit within a second, and then needs a few requests to remove the pod.
+  t.ok(cluster.world.nowMs - from < 1_100)
   cluster.until('deaf is gone', () => cluster.pod('deaf') === undefined)
   const tookMs = cluster.world.nowMs - from
-  t.ok(tookMs >= 10_000 && tookMs < 11_000, `deletion takes the grace period of 10 s: ${tookMs} ms`)
+  t.ok(tookMs >= 10_000 && tookMs < 11_100, `deletion takes the grace period of 10 s: ${tookMs} ms`)
 })
 
 t.test('init containers run in order and share volumes, and a sidecar keeps running', async t => {

@@ -79,7 +79,8 @@ export const isHarmless = (id: string): boolean => id.startsWith('harmless')
 export function planFaults(seed: number, host: 'simulator' | 'threads') {
   const random = seededRandom(seed ^ 0x576879)
   const free = [...nodes]
-  const duration = () => pick(random, [20_000, 70_000, 110_000, 600_000])
+  // A pod is evicted 60 to 75 s after its node fails. If the node returned just then, a race would decide instead.
+  const duration = () => pick(random, [20_000, 85_000, 110_000, 600_000])
   const count = 2 + integerBelow(random, 2)
   const isReplicated = random() < 0.4
   const machines: string[] = []
