@@ -164,6 +164,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/kubernetes/exec': { imports: ['lib/kubernetes/object'] },
   'lib/kubernetes/usage': { imports: ['lib/kubernetes/object'] },
+  'lib/kubernetes/costs': { imports: [] },
   'lib/kubernetes/kinds': {
     imports: [...of('runtime', 'std asn1'), ...of('kubernetes', 'feature-gates names object usage cel')],
     packages: ['re2js']
