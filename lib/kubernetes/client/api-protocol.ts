@@ -26,6 +26,8 @@ export interface ApiRequest {
   readonly path: string // The path with its query, such as `/api/v1/namespaces/default/pods?watch=1&resourceVersion=7`.
   readonly contentType?: string // The default is application/json.
   readonly body?: Uint8Array
+  /** The `Accept` header of the client that the sender stands for. It sets the price, but the reply is still JSON. */
+  readonly accept?: string | undefined
   readonly heads?: MetadataOnlyMode
   /**
    * Requests a compact encoding, for a list or watch whose client caches every object that it receives, as informers

@@ -79,7 +79,7 @@ export function requestFromMessage(from: string, request: ApiRequest, timeoutMs:
     url: request.path,
     body: request.body ?? emptyBody,
     contentType: request.contentType,
-    accept: undefined,
+    accept: request.accept,
     headers: noHeaders,
     repeated: undefined,
     remoteAddress: undefined,
