@@ -184,11 +184,9 @@ export class StudyResults {
 }
 
 function warningsOf({ measures, warnings }: RunSummary): string[] {
-  const ofMeasures = measures.flatMap(({ name, heldBefore, dependsOnWork }) => {
-    if (heldBefore === true) return `"${name}" is 0, because its condition held before the measure began`
-    if (dependsOnWork !== true) return []
-    return `"${name}" depends on the cost of work, which the simulator leaves out: measure it with --threads`
-  })
+  const ofMeasures = measures
+    .filter(({ heldBefore }) => heldBefore === true)
+    .map(({ name }) => `"${name}" is 0, because its condition held before the measure began`)
   return [...ofMeasures, ...warnings]
 }
 

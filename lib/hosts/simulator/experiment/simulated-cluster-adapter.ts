@@ -253,10 +253,6 @@ export class SimulatedHost implements ExperimentHost {
 
   readonly clusterMs = (): number => this.cluster.world.cluster.readAt(this.cluster.world.timeline.nowUs)
 
-  workCount(): number {
-    return this.cluster.world.timeline.eventCount
-  }
-
   followPods(listener: (pod: Pod, isDeleted: boolean) => void): readonly Pod[] {
     this.#objects.listen('pods', listener)
     return this.#objects.list('pods')

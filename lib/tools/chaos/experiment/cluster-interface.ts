@@ -67,8 +67,6 @@ export interface ExperimentHost {
   followFacts?: FactsFollower | undefined
   /** Returns what an actor is doing, or undefined if it does not run. */
   inspect(address: string): PendingResult<ActorInspection | undefined>
-  /** Returns how many messages and timers have been handled. This is present if they take no time. */
-  workCount?(): number
   /** Returns the pods, and reports each change at the moment when it is stored. */
   followPods?(listener: (pod: Pod, isDeleted: boolean) => void): readonly Pod[]
   /**

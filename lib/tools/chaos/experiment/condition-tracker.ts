@@ -6,17 +6,6 @@ import type { ExperimentHost, Task } from './cluster-interface.js'
 import type { ConditionObserver } from './condition-observer.js'
 import { type ConditionResult, type ExperimentCondition, evaluateCondition } from './expected-condition.js'
 
-/** A time on the host's clock, with the host's `workCount` at about that time. */
-export interface Moment {
-  readonly atMs: number
-  readonly workCount: number
-}
-
-export const momentOf = (host: ExperimentHost, atMs = host.nowMs()): Moment => ({
-  atMs,
-  workCount: host.workCount?.() ?? 0
-})
-
 /** A watch goes on for as long as its result holds. */
 export const keepWatching: ConditionResult = { holds: true, text: '' }
 
@@ -26,7 +15,7 @@ const standingOf = (facts: ActorFacts | undefined): string =>
 
 export class ConditionTracker {
   /** When the condition began to hold. It is undefined while the condition does not hold. */
-  since: Moment | undefined
+  sinceMs: number | undefined
   readonly #host: ExperimentHost
   readonly #observer: ConditionObserver
   readonly #condition: ExperimentCondition
@@ -41,25 +30,25 @@ export class ConditionTracker {
   *start(): Task<Task<unknown>> {
     const { of: selection } = this.#condition
     if ('parts' in selection) {
-      this.#record((yield* this.#observer.check(this.#condition)).holds, momentOf(this.#host))
+      this.#record((yield* this.#observer.check(this.#condition)).holds, this.#host.nowMs())
       return this.#followComponents()
     }
     const evaluate = (items: readonly object[], revision = 0): ConditionResult => {
       const { holds } = evaluateCondition(this.#condition, items)
-      this.#record(holds, momentOf(this.#host, this.#host.storedAtMs?.(revision)))
+      this.#record(holds, this.#host.storedAtMs?.(revision) ?? this.#host.nowMs())
       return keepWatching
     }
     return yield* this.#observer.follow(selection, evaluate, () => false)
   }
 
-  #record(holds: boolean, moment: Moment): void {
-    this.since = holds ? (this.since ?? moment) : undefined
+  #record(holds: boolean, atMs: number): void {
+    this.sinceMs = holds ? (this.sinceMs ?? atMs) : undefined
   }
 
   *#followComponents(): Task<void> {
     const standings = new Map<string, string>()
     const checks: {
-      readonly moment: Moment
+      readonly atMs: number
       readonly task: Task<ConditionResult>
       result: ConditionResult | undefined
     }[] = []
@@ -69,12 +58,12 @@ export class ConditionTracker {
       standings.set(address, standing)
       // The check starts here, so that it sees the components as they are after this very change.
       const task = this.#observer.check(this.#condition)
-      checks.push({ moment: momentOf(this.#host), task, result: task.next().value ?? undefined })
+      checks.push({ atMs: this.#host.nowMs(), task, result: task.next().value ?? undefined })
     })
     try {
       for (; ; yield)
         for (let check = checks.shift(); check !== undefined; check = checks.shift())
-          this.#record((check.result ?? (yield* check.task)).holds, check.moment)
+          this.#record((check.result ?? (yield* check.task)).holds, check.atMs)
     } finally {
       stop?.()
     }

@@ -6,7 +6,7 @@ import { formatDuration } from '../../../runtime/std/index.js'
 import { type RunClock, toExactClusterMs } from '../probe/index.js'
 import { type ExperimentHost, ExperimentRunError, type Task } from './cluster-interface.js'
 import type { ConditionObserver } from './condition-observer.js'
-import { ConditionTracker, keepWatching, type Moment, momentOf } from './condition-tracker.js'
+import { ConditionTracker, keepWatching } from './condition-tracker.js'
 import { type ConditionResult, countPassing, type ObjectSelection } from './expected-condition.js'
 import type { ActionStep, Counted } from './experiment.js'
 import { type ExperimentProber, failedCallsMax } from './prober.js'
@@ -19,15 +19,10 @@ export interface MeasureResult {
   readonly value: number | null
   /** The condition already held when the measure began, so its value is 0. */
   readonly heldBefore?: true
-  /** The work that the simulator did in no time would have taken a tenth of the value or more. */
-  readonly dependsOnWork?: true
 }
 
-type Taken = { readonly count: number } | { readonly start: Moment; readonly end: Moment } | 'failed'
+type Taken = { readonly count: number } | { readonly startMs: number; readonly endMs: number } | 'failed'
 
-/** About how long a message or a timer takes on threads. */
-const workMs = 0.1
-const workShareMin = 0.1
 /** How long a tracker may lag behind the poll that has seen its condition hold. */
 const trackerLagMs = 1_000
 const writesMax = 1_000_000
@@ -40,8 +35,8 @@ export class Measurer {
   readonly #trackers = new Map<ActionStep, ConditionTracker>()
   readonly #writeTimesMs = new Map<Counted, number[]>()
   readonly #taken = new Map<ActionStep, Taken>()
-  readonly #stepStarts = new Map<string, Moment>()
-  #lastFault: Moment | undefined
+  readonly #stepStartsMs = new Map<string, number>()
+  #lastFaultMs: number | undefined
 
   constructor(
     host: ExperimentHost,
@@ -84,37 +79,36 @@ export class Measurer {
     step: ActionStep,
     execute: (step: Exclude<ActionStep, { verb: 'count' }>) => Task<ConditionResult>
   ): Task<ConditionResult> {
-    const began = momentOf(this.#host)
-    this.#mark(step, began)
+    this.#mark(step, this.#host.nowMs())
     if (step.isOmitted === true) return { holds: true, text: 'this step is left out' }
     const since = step.measure?.since
-    const start = since === undefined ? this.#lastFault : this.#stepStarts.get(since)
-    if (step.verb === 'count') return yield* this.#count(step, start?.atMs ?? Number.NEGATIVE_INFINITY)
-    if (step.measure !== undefined && start === undefined)
+    const startMs = since === undefined ? this.#lastFaultMs : this.#stepStartsMs.get(since)
+    if (step.verb === 'count') return yield* this.#count(step, startMs ?? Number.NEGATIVE_INFINITY)
+    if (step.measure !== undefined && startMs === undefined)
       throw new ExperimentRunError('the step at which it begins has not run yet', `${step.path}.measure`)
     const result = yield* execute(step)
-    if (result.injectedAtMs !== undefined) this.#mark(step, { ...began, atMs: result.injectedAtMs })
-    if (step.measure === undefined || start === undefined) return result
+    if (result.injectedAtMs !== undefined) this.#mark(step, result.injectedAtMs)
+    if (step.measure === undefined || startMs === undefined) return result
     this.#taken.set(step, 'failed')
     if (!result.holds) return result
-    const end = yield* this.#findEnd(step, result)
-    this.#taken.set(step, { start, end })
-    const line = `${step.measure.name}: ${formatDuration(Math.max(0, end.atMs - start.atMs))}`
+    const endMs = yield* this.#findEndMs(step, result)
+    this.#taken.set(step, { startMs, endMs })
+    const line = `${step.measure.name}: ${formatDuration(Math.max(0, endMs - startMs))}`
     return { holds: true, text: `${result.text}\n${line}`.trim() }
   }
 
-  #mark(step: ActionStep, moment: Moment): void {
-    this.#stepStarts.set(step.name, moment)
-    if (step.verb === 'fault') this.#lastFault = moment
+  #mark(step: ActionStep, atMs: number): void {
+    this.#stepStartsMs.set(step.name, atMs)
+    if (step.verb === 'fault') this.#lastFaultMs = atMs
   }
 
   /** The time of the poll remains if no change explains the result, as after a pause. */
-  *#findEnd(step: ActionStep, { sinceMs, failedAtMs = Number.NEGATIVE_INFINITY }: ConditionResult): Task<Moment> {
-    const noticed = momentOf(this.#host, sinceMs)
+  *#findEndMs(step: ActionStep, { sinceMs, failedAtMs = Number.NEGATIVE_INFINITY }: ConditionResult): Task<number> {
+    const noticedMs = sinceMs ?? this.#host.nowMs()
     const tracker = this.#trackers.get(step)
-    for (; tracker !== undefined && this.#host.nowMs() < noticed.atMs + trackerLagMs; yield)
-      if (tracker.since !== undefined && tracker.since.atMs >= failedAtMs) return tracker.since
-    return noticed
+    for (; tracker !== undefined && this.#host.nowMs() < noticedMs + trackerLagMs; yield)
+      if (tracker.sinceMs !== undefined && tracker.sinceMs >= failedAtMs) return tracker.sinceMs
+    return noticedMs
   }
 
   *#count(step: Extract<ActionStep, { verb: 'count' }>, fromMs: number): Task<ConditionResult> {
@@ -143,16 +137,10 @@ export class Measurer {
       const taken = this.#taken.get(step) ?? 'skipped'
       if (typeof taken === 'string') return { ...head, outcome: taken, value: null }
       if ('count' in taken) return { ...head, outcome: 'measured', value: taken.count }
-      const { start, end } = taken
-      if (end.atMs < start.atMs) return { ...head, outcome: 'measured', value: 0, heldBefore: true }
-      const tookMs = toExactClusterMs(clock, end.atMs - startedMs) - toExactClusterMs(clock, start.atMs - startedMs)
-      const dependsOnWork = (end.workCount - start.workCount) * workMs > tookMs * workShareMin
-      return {
-        ...head,
-        outcome: 'measured',
-        value: Math.round(tookMs * 100) / 100,
-        ...(dependsOnWork && { dependsOnWork })
-      }
+      const { startMs, endMs } = taken
+      if (endMs < startMs) return { ...head, outcome: 'measured', value: 0, heldBefore: true }
+      const tookMs = toExactClusterMs(clock, endMs - startedMs) - toExactClusterMs(clock, startMs - startedMs)
+      return { ...head, outcome: 'measured', value: Math.round(tookMs * 100) / 100 }
     })
   }
 }

@@ -80,8 +80,3 @@ t.test('with the flags of leader election, a standby takes over only at one of i
   )
   t.ok(valuesMs.every(ms => ms > 3_000 && ms < 13_900))
 })
-
-t.test('the fan-out of a write is marked as depending on work, and a timeout is not', async t => {
-  t.hasStrict((await run(example('fan-out'))).measures['last watcher'], { outcome: 'measured', dependsOnWork: true })
-  t.equal((await run(example('scheduler-takeover'))).measures['new leader'].dependsOnWork, undefined)
-})
