@@ -27,6 +27,7 @@ const loaders = {
   etcd: async () => (await import('./etcd.js')).etcd,
   'etcd-storage': async () => (await import('./etcd-storage.js')).etcdStorage,
   fabric: async () => (await import('./fabric.js')).fabric,
+  flooder: async () => (await import('./flooder.js')).flooder,
   'kube-proxy': async () => (await import('./kube-proxy.js')).kubeProxy,
   kubelet: async () => (await import('./kubelet.js')).kubelet,
   prober: async () => (await import('./prober.js')).prober,

@@ -25,6 +25,7 @@ const withoutBundle = [
   'containers',
   'etcd-storage',
   'runc',
+  'flooder',
   'prober',
   'workload-clients'
 ]

@@ -5,7 +5,7 @@ import {
   type FaultList,
   type FaultRecord,
   type FaultTopology,
-  formatHitCount,
+  formatHits,
   formatNames,
   warningLine
 } from '../../lib/faults/index.js'
@@ -69,15 +69,13 @@ function roleTargets(components: readonly ComponentInfo[]): string[] {
   return [`${role}:leader (${leader === undefined ? 'none' : machineOf(leader.address)})`, `${role}:follower`]
 }
 
-function faultLines(
-  { id, text, targets, fault, untilMs, endedMs, hits, held = 0, warnings = [] }: FaultRecord,
-  nowMs: number,
-  width: number
-): string[] {
+function faultLines(record: FaultRecord, nowMs: number, width: number): string[] {
+  const { id, text, targets, fault, untilMs, endedMs, held = 0, warnings = [] } = record
+  const hitsText = formatHits(record)
   const areTargetsLiteral = targets.every(target => fault.targets.includes(target))
   const notes = [
     ...(areTargetsLiteral ? [] : [`hit ${formatNames(targets)}`]),
-    ...(hits === undefined ? [] : [formatHitCount(hits)]),
+    ...(hitsText === undefined ? [] : [hitsText]),
     ...(held === 0 ? [] : [`holding ${held}`]),
     ...(untilMs === undefined || endedMs !== undefined
       ? []

@@ -1,6 +1,6 @@
 // Formats the default output of `kabuki status`: leaders, problems and what runs where.
 
-import { warningLines } from '../../lib/faults/index.js'
+import { type FloodResults, formatFloodResults, warningLines } from '../../lib/faults/index.js'
 import { dataDirDefault, kabukiCommand } from '../../lib/hosts/threads/index.js'
 import {
   type ActorLine,
@@ -17,7 +17,8 @@ import {
   formatDuration,
   formatWrappedList,
   toPrintableLine,
-  truncateToWidth
+  truncateToWidth,
+  wrapText
 } from '../../lib/runtime/std/index.js'
 import { wrapHints } from '../npx-prefix.js'
 import { renderExternalNodes } from './external-nodes.js'
@@ -108,13 +109,22 @@ const nameIn = (address: string): string => address.slice(address.indexOf('/') +
 function faultLines({ faults }: ClusterStatus, width: number): string[] {
   const lines = faults
     .slice(0, faultsMax)
-    .map(({ id, text }) => truncateToWidth(toPrintableLine(`${id}: ${text}`), width))
+    .flatMap(({ id, text, flood }) => [
+      truncateToWidth(toPrintableLine(`${id}: ${text}`), width),
+      ...floodLines(flood, width)
+    ])
   const more = faults.length <= faultsMax ? [] : [`and ${faults.length - faultsMax} more: \`kabuki chaos list\``]
   return [
     ...lines,
     ...more,
     ...warningLines(faults).flatMap(line => wrapHints(toPrintableLine(line), width).split('\n'))
   ]
+}
+
+function floodLines(flood: FloodResults | undefined, width: number): string[] {
+  if (flood === undefined) return []
+  const lines = wrapText(toPrintableLine(formatFloodResults(flood)), width - indent.length).split('\n')
+  return lines.map(line => indent + line)
 }
 
 function problemLines(problems: readonly Problem[], width: number, dataDir: string): string[] {

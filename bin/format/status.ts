@@ -1,6 +1,6 @@
 // Formats the output of `kabuki status --all`: tables of every machine, thread and actor.
 
-import { warningLines } from '../../lib/faults/index.js'
+import { formatFloodResults, warningLines } from '../../lib/faults/index.js'
 import type { ActorLine, ClusterStatusReport } from '../../lib/kubernetes/health/index.js'
 import { formatDuration, formatUnlessUnknown, toPrintableLine } from '../../lib/runtime/std/index.js'
 import { renderExternalNodes } from './external-nodes.js'
@@ -27,7 +27,10 @@ export function renderStatus(status: ClusterStatusReport): string {
       `leaders      ${[...leadersByComponent(status)]
         .map(([component, addresses]) => `${component} ${addresses.join(' and ')}`)
         .join(', ')}`,
-      ...status.faults.map(({ id, text }) => `fault        ${toPrintableLine(`${id}: ${text}`)}`),
+      ...status.faults.flatMap(({ id, text, flood }) => [
+        `fault        ${toPrintableLine(`${id}: ${text}`)}`,
+        ...(flood === undefined ? [] : [`             ${toPrintableLine(formatFloodResults(flood))}`])
+      ]),
       ...warningLines(status.faults).map(line => `             ${toPrintableLine(line)}`)
     ].join('\n'),
     formatTable(

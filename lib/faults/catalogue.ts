@@ -16,6 +16,7 @@ import { failDisk } from './kinds/fail-disk.js'
 import { failProbe } from './kinds/fail-probe.js'
 import { failPull } from './kinds/fail-pull.js'
 import { fillDisk } from './kinds/fill-disk.js'
+import { flood } from './kinds/flood.js'
 import { heal } from './kinds/heal.js'
 import { kill } from './kinds/kill.js'
 import { lose } from './kinds/lose.js'
@@ -55,6 +56,7 @@ const kinds = [
   failProbe,
   failPull,
   api,
+  flood,
   release,
   resume,
   heal

@@ -3,6 +3,7 @@
 // not need to know which fault that is.
 
 import type { ApiRule } from '../kubernetes/apiserver/index.js'
+import type { FloodSpec } from '../kubernetes/flood/index.js'
 import type { PodFault, ShutdownGrace, StarvedResource } from '../kubernetes/kubelet/index.js'
 import type { ClockCondition, DiskCondition, LinkCondition, TrafficRule } from '../runtime/actor/index.js'
 import type { ComponentConditions } from './down-and-paused-actors.js'
@@ -33,6 +34,7 @@ export interface FaultConditions {
   readonly pods: PodFault[]
   /** The active API rules, oldest first. */
   readonly api: ApiRule[]
+  readonly floods: FloodSpec[]
 }
 
 export const emptyConditions = (): FaultConditions => ({
@@ -47,7 +49,8 @@ export const emptyConditions = (): FaultConditions => ({
   disks: {},
   volumes: [],
   pods: [],
-  api: []
+  api: [],
+  floods: []
 })
 
 /** Returns the probability that at least one of two independent events occurs. */

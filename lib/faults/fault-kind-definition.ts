@@ -12,6 +12,7 @@ import type { FaultTopology, PodInfo } from './targets/topology.js'
 export type TargetType =
   | 'part' // Machines, threads and actors.
   | 'component' // Like `'part'`, but the fault rejects a whole machine.
+  | 'apiserver' // The `fromNodes` option also fills `clients`.
   | 'part or pod'
   | 'part or nothing'
   | 'rule' // The ID of an API rule.
@@ -107,6 +108,8 @@ export interface AffectedTargets {
    * globs and `pick` are resolved to names.
    */
   readonly selections: readonly PodSelection[]
+  /** The nodes from which a flood is sent. */
+  readonly clients?: readonly string[]
 }
 
 export interface ComponentTarget {

@@ -69,6 +69,7 @@ const parametersByTargetType: Readonly<Record<TargetType, readonly (readonly [na
       'a store member, apiserver, controller-manager, scheduler, kubelet or kube-proxy, by name, role or glob'
     ]
   ],
+  apiserver: [['apiserver', "apiserver, one of several by name, or '*/apiserver' for all"]],
   'part or pod': [['target', `${componentsHelp}; ${podsHelp}`]],
   machine: [['machine', machinesHelp]],
   'pod or machine': [['target', `${machinesHelp}; ${podsHelp}`]],

@@ -1,8 +1,10 @@
 // The record in which a fault is listed and reported, both while it is active and after it has ended.
 
+import type { FloodResults } from '../kubernetes/flood/index.js'
 import { type Fault, faultKindOf } from './catalogue.js'
 import type { OwnerRecord } from './fault-owners.js'
 import type { ActiveFault } from './fault-set.js'
+import { formatFloodResults } from './flood-results.js'
 import { describeFault, formatFault } from './format-fault.js'
 import type { FaultHitCounts } from './injector-backend-interface.js'
 import { affectedNames, formatNames } from './message-formatting.js'
@@ -24,12 +26,14 @@ export interface FaultRecord {
   readonly sinceMs: number
   readonly untilMs?: number
   readonly endedMs?: number
-  /** How often the fault has fired. Present for API rules. */
+  /** How often the fault has fired. Present for API rules and floods. */
   readonly hits?: number
   /** How many requests and watches the rule is currently holding. */
   readonly held?: number
   /** How many watches missed an event because of the rule. Absent if none did. */
   readonly missed?: number
+  /** What became of a flood's requests. */
+  readonly flood?: FloodResults
 }
 
 export interface FaultList {
@@ -61,6 +65,15 @@ export function faultRecordOf(
   }
 }
 
-/** Returns text such as `never fired` or `fired 3 times`. */
-export const formatHitCount = (hits: number): string =>
-  hits === 0 ? 'never fired' : `fired ${hits === 1 ? 'once' : `${hits} times`}`
+/** Returns text such as `never fired` or `fired 3 times`, or the results of a flood. */
+export function formatHits({ hits, flood }: Pick<FaultRecord, 'hits' | 'flood'>): string | undefined {
+  if (flood !== undefined) return formatFloodResults(flood)
+  if (hits === undefined) return undefined
+  return hits === 0 ? 'never fired' : `fired ${hits === 1 ? 'once' : `${hits} times`}`
+}
+
+/** Returns the same as a clause, such as `it never fired`. */
+export function describeHits(record: Pick<FaultRecord, 'hits' | 'flood'>): string | undefined {
+  const text = formatHits(record)
+  return text === undefined || record.flood !== undefined ? text : `it ${text}`
+}

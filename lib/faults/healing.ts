@@ -103,8 +103,8 @@ export function planHealingWithTopology(
   return {
     ...emptyPlan,
     hit,
-    faultsToEnd: rulesOf(activeFaults).filter(
-      rule => others.length === 0 && rule.hit.parts.some(({ name }) => firstSet.has(machineOf(name)))
+    faultsToEnd: [...rulesOf(activeFaults), ...floodsOf(activeFaults)].filter(
+      active => others.length === 0 && active.hit.parts.some(({ name }) => firstSet.has(machineOf(name)))
     ),
     remainingOf: removeUnits(healed),
     message: `healed ${formatSides(hit).join(' and ')}`
@@ -160,6 +160,9 @@ const planEnding = (faultsToEnd: readonly ActiveFault[]): HealingPlan => ({
 
 const rulesOf = (activeFaults: readonly ActiveFault[]): ActiveFault[] =>
   activeFaults.filter(({ fault }) => fault.action === 'api')
+
+const floodsOf = (activeFaults: readonly ActiveFault[]): ActiveFault[] =>
+  activeFaults.filter(({ fault }) => fault.action === 'flood')
 
 function planRelease(rule: string | undefined, activeFaults: readonly ActiveFault[]): HealingPlan {
   const ids = rulesOf(activeFaults).map(({ id }) => id)

@@ -1,6 +1,7 @@
 // Faults as values, their catalogue, target syntax, the planner of random faults, and the injector that applies them to
 // any host. This folder does no I/O.
 
+export type { FloodResults } from '../kubernetes/flood/index.js'
 export { apiserversOf, RuleCounter, ruleCounterAddress } from './api-rule-counter.js'
 export { awaitResult, type DeferredResult, type FaultSteps, type HostResult } from './await-results-in-generators.js'
 export { catalogue, type Fault, type FaultName, faultKindOf, findFaultKind, type OptionsOf } from './catalogue.js'
@@ -19,8 +20,10 @@ export { type FaultBase, FaultError, type FieldPath, NoLeaderError } from './fau
 export type { FaultKind, ResolvedFault, TargetType } from './fault-kind-definition.js'
 export { warningLine, warningLines } from './fault-limitation-warnings.js'
 export { faultOptionsOf, targetParametersOf } from './fault-parameters.js'
-export { type FaultList, type FaultRecord, formatHitCount } from './fault-status-record.js'
+export { describeHits, type FaultList, type FaultRecord, formatHits } from './fault-status-record.js'
 export { affectsWritePath, writeDelayMs } from './faults-that-block-writes.js'
+export { FloodControl } from './flood-control.js'
+export { formatFloodResults } from './flood-results.js'
 export { describeFault, formatFault } from './format-fault.js'
 export { type FaultEvent, type Injected, Injector } from './injector.js'
 export {

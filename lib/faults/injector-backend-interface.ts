@@ -1,5 +1,6 @@
 // The interface that a cluster, on threads or in the simulator, implements for the injector.
 
+import type { FloodResults } from '../kubernetes/flood/index.js'
 import type { FaultEntry } from '../runtime/trace/index.js'
 import type { FaultSteps, HostResult } from './await-results-in-generators.js'
 import type { FaultConditions } from './combined-fault-effects.js'
@@ -34,6 +35,8 @@ export type HostAction =
       readonly bits: number | undefined
       readonly truncate: boolean | undefined
     }
+  /** Waits until the flood that the conditions describe sends requests. It fails if the flood has no objects. */
+  | { readonly act: 'flood' }
   /** Releases the requests that this API rule holds, or that all rules hold. */
   | { readonly act: 'letGo'; readonly rule: string | undefined }
   /**
@@ -104,7 +107,7 @@ export interface FaultHost {
    */
   applyConditions(conditions: FaultConditions): HostResult<void>
   /** Performs an action after the fault's conditions have been applied. Returns a description of what was done. */
-  perform(action: HostAction): HostResult<string | ActionReport>
+  perform(action: HostAction, faultId: string): HostResult<string | ActionReport>
   hitCounts(): HostResult<FaultHitCounts>
   /** Adds an entry to the cluster's history, if it keeps one. */
   record?(entry: FaultEntry): void
@@ -115,5 +118,8 @@ export interface FaultHost {
  * an event because of it.
  */
 export type FaultHitCounts = Readonly<
-  Record<string, { readonly hits: number; readonly held?: number; readonly missed?: number }>
+  Record<
+    string,
+    { readonly hits: number; readonly held?: number; readonly missed?: number; readonly flood?: FloodResults }
+  >
 >

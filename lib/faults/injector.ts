@@ -15,7 +15,7 @@ import { type AffectedTargets, noTargets, type ResolvedFault } from './fault-kin
 import { warningLine, warningsOf } from './fault-limitation-warnings.js'
 import { FaultOwners, faultsChangedBy, faultsOf, limitPlan } from './fault-owners.js'
 import { type ActiveFault, FaultSet } from './fault-set.js'
-import { type FaultList, type FaultRecord, faultRecordOf, formatHitCount } from './fault-status-record.js'
+import { describeHits, type FaultList, type FaultRecord, faultRecordOf } from './fault-status-record.js'
 import {
   type HealingPlan,
   latePauseWarnings,
@@ -100,7 +100,8 @@ export class Injector {
   }
 
   *list(owner?: string): FaultSteps<FaultList> {
-    const hits = yield* this.#hitsOf(this.#faults.all)
+    const hits = yield* this.#hitsOf([...this.#faults.all, ...this.#ended.filter(({ flood }) => flood !== undefined)])
+    this.#updateEndedFloods(hits)
     const faults = faultsOf(this.#faults.all, owner).filter(active => !this.#starting.has(active))
     const record = owner === undefined ? undefined : this.#owners.get(owner)
     return {
@@ -278,9 +279,9 @@ export class Injector {
    */
   *#perform(
     actions: readonly HostAction[],
-    cause: Pick<ActiveFault, 'fault' | 'owner'>
+    cause: Pick<ActiveFault, 'id' | 'fault' | 'owner'>
   ): FaultSteps<readonly ActionReport[]> {
-    const results = yield* awaitAll(actions.map(hostAction => this.#host.perform(hostAction)))
+    const results = yield* awaitAll(actions.map(hostAction => this.#host.perform(hostAction, cause.id)))
     const killed = new Set(
       actions.flatMap(hostAction =>
         hostAction.act === 'kill' ? [hostAction.target] : hostAction.act === 'terminate' ? [hostAction.machine] : []
@@ -324,7 +325,7 @@ export class Injector {
     const paused = pausedPods(this.#faults.all)
     const ended = yield* this.#end(faultsToEnd, remainingOf)
     const warnings = paused.length === 0 ? [] : resumeWarnings(paused, this.#faults.all, this.conditions.parts)
-    const descriptions = (yield* this.#perform(actions, { fault, owner })).map(({ description }) => description)
+    const descriptions = (yield* this.#perform(actions, { id, fault, owner })).map(({ description }) => description)
     const endedById = ended.find(entry => entry.id === fault.targets[0])
     const record = {
       ...faultRecordOf({ id, fault, hit, holdsComponents: false, warnings, sinceMs }),
@@ -393,7 +394,16 @@ export class Injector {
     return record
   }
 
-  *#hitsOf(faults: readonly ActiveFault[]): FaultSteps<FaultHitCounts> {
+  /** A flood's last requests finish after its end. If its ID is used again, its record stays as it is. */
+  #updateEndedFloods(hits: FaultHitCounts): void {
+    for (const [index, record] of this.#ended.entries()) {
+      const { id, flood } = record
+      if (flood === undefined || this.#faults.get(id) !== undefined) continue
+      if (this.#ended.findLast(other => other.id === id) === record) this.#ended[index] = { ...record, ...hits[id] }
+    }
+  }
+
+  *#hitsOf(faults: readonly Pick<ActiveFault, 'fault'>[]): FaultSteps<FaultHitCounts> {
     return faults.some(({ fault }) => faultKindOf(fault).countsHits === true)
       ? yield* awaitResult(this.#host.hitCounts())
       : {}
@@ -409,5 +419,7 @@ const toInjectionResult = ({ id, targets, warnings }: FaultRecord, done: string)
     ? { done, id, targets }
     : { done: [done, ...warnings.map(warningLine)].join('\n'), id, targets, warnings }
 
-const hitCountSuffix = (record: FaultRecord | undefined): string =>
-  record?.hits === undefined ? '' : `; it ${formatHitCount(record.hits)}`
+function hitCountSuffix(record: FaultRecord | undefined): string {
+  const text = record && describeHits(record)
+  return text === undefined ? '' : `; ${text}`
+}

@@ -15,6 +15,7 @@ import {
   type FaultHost,
   type FaultSteps,
   type FaultTopology,
+  FloodControl,
   type HostAction,
   type HostResult,
   KubeletConditions,
@@ -83,6 +84,7 @@ export class SimulatedHost implements FaultHost {
   readonly #components: SimulatedComponentFaults
   readonly #kubelets: KubeletConditions
   readonly #rules: SimulatedApiRules
+  readonly #floods = new FloodControl({ sharesThread: false })
   #applied = emptyConditions()
 
   constructor(options: SimulatedHostOptions) {
@@ -140,6 +142,7 @@ export class SimulatedHost implements FaultHost {
 
   rejectionOf(action: HostAction): HostResult<string | undefined> {
     if (action.act === 'kill') return this.#killRejection(action)
+    if (action.act === 'flood') return this.#floods.rejection
     if (
       action.act !== 'terminate' ||
       this.#machines.some(({ name, zone }) => name === action.machine && zone !== undefined)
@@ -175,10 +178,12 @@ export class SimulatedHost implements FaultHost {
       !this.#machines.some(({ name, hasDisk }) => name === machine && hasDisk)
     setDisks(world, client, conditions.disks, machine => isNemesis !== true && hasMember(machine))
     if (JSON.stringify(conditions.pods) !== JSON.stringify(before.pods)) this.#setPodFaults(conditions.pods)
+    const floodChange = this.#floods.enforce(conditions)
+    if (floodChange !== undefined) client.run(() => floodChange)
     return this.#rules.enforce(conditions.api)
   }
 
-  perform(action: HostAction): HostResult<string> {
+  perform(action: HostAction, faultId: string): HostResult<string> {
     const boot = bootRequestFor(action, this.#machines)
     if (boot !== undefined)
       this.#options.client.tell(`${rootMachine}/${machineOf(boot.address)}` as Ref<Supervisor>, 'setBoot', boot)
@@ -191,6 +196,8 @@ export class SimulatedHost implements FaultHost {
         return `${action.target} is paused`
       case 'letGo':
         return this.#rules.release(action.rule)
+      case 'flood':
+        return this.#runFlow(() => this.#floods.awaitStart(faultId))
       case 'terminate':
         return this.#terminate(action.machine)
       case 'killPod':
@@ -206,7 +213,9 @@ export class SimulatedHost implements FaultHost {
   }
 
   hitCounts(): HostResult<FaultHitCounts> {
-    return this.#rules.hits
+    const { address } = this.#floods
+    const inspection = this.#options.world.threadOf(address)?.inspect(address)
+    return { ...this.#floods.hitCountsOf(inspection), ...this.#rules.hits }
   }
 
   /** Sends the pod faults to the supervisors, which keep them for later incarnations of their kubelets. */

@@ -14,7 +14,11 @@ import type { FaultTopology, PodInfo, TopologyQuery } from './topology.js'
 /** The number of one-way links per fault is limited, because all of them are sent to every thread. */
 export const linksMax = 100_000
 
-type TargetedFault = FaultBase & { readonly oneWay?: boolean; readonly stayDown?: boolean }
+type TargetedFault = FaultBase & {
+  readonly oneWay?: boolean
+  readonly stayDown?: boolean
+  readonly fromNodes?: boolean
+}
 type TargetingRules = Pick<
   FaultKind,
   'targetType' | 'endsFaults' | 'supportsExternalNodes' | 'staysActive' | 'needsRunningComponent'
@@ -59,7 +63,9 @@ export function resolveTargets(
       machinesOnly: false
     })
     if (kind.needsRunningComponent?.(fault) === true) for (const { name } of parts) checkManagerLeads(name, topology)
-    return { ...noTargets, parts: applyPick(fault, parts, ({ name }) => name) }
+    const hit = { ...noTargets, parts: applyPick(fault, parts, ({ name }) => name) }
+    if (fault.fromNodes !== true) return hit
+    return { ...hit, clients: localTopology.machines.filter(({ isNode }) => isNode).map(({ name }) => name) }
   })
 }
 

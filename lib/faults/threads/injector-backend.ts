@@ -113,7 +113,7 @@ export class ThreadsHost implements FaultHost {
     ])
   }
 
-  async perform(action: HostAction): Promise<string | ActionReport> {
+  async perform(action: HostAction, _faultId: string): Promise<string | ActionReport> {
     if (action.act === 'kill') return this.components.kill(action)
     if (action.act === 'stop') return this.components.shutDown(action.target)
     if (action.act === 'pause') return `paused ${this.components.targets.named(action.target).kind} ${action.target}`
@@ -141,7 +141,7 @@ export class ThreadsHost implements FaultHost {
     }
   }
 
-  hitCounts(): FaultHitCounts {
+  async hitCounts(): Promise<FaultHitCounts> {
     return {}
   }
 

@@ -26,7 +26,7 @@ export const sharedBundles = {
   shim: ['shim', 'containers', 'container'],
   'simulated-shim': ['simulated-shim', 'containers'],
   // They start on demand, and one bundle keeps the package smaller.
-  dashboard: ['dashboard', 'prober', 'workload-clients'],
+  dashboard: ['dashboard', 'flooder', 'prober', 'workload-clients'],
   // Few clusters have these, and one bundle keeps the package smaller.
   etcd: ['etcd', 'etcd-storage', 'runc'],
   kubelet: ['kubelet', 'kube-proxy'],
@@ -41,7 +41,7 @@ export function bundleOf(actor: string, { threads, nodeThreads, runtime }: Layou
   // The kubelet and kube-proxy share a thread, and either may start first.
   if (nodeThreads === 'one' && actor === 'kube-proxy') return 'kubelet'
   if (actor === 'containers') return runtime === 'simulated' ? 'simulated-shim' : 'shim'
-  if (actor === 'prober' || actor === 'workload-clients') return 'dashboard'
+  if (actor === 'flooder' || actor === 'prober' || actor === 'workload-clients') return 'dashboard'
   if (actor === 'etcd-storage' || actor === 'runc') return 'etcd'
   return actor === 'controller' ? 'controller-manager' : actor
 }

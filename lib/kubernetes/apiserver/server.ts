@@ -63,6 +63,7 @@ const bookmarkEveryMs = 60_000
 /** By default, etcd reports its progress to an idle watch every ten minutes. */
 const bookmarkRoundsPerProgress = 10
 const watchFaultPollMs = 5
+const emptyBody = new Uint8Array(0)
 
 type WatchHandlerContext = HandlerContext<ServerProtocol, ServerTimer, ReturnType<ServerProtocol['watch']>>
 
@@ -325,6 +326,7 @@ export class ApiServer {
       const response = yield* this.#chain.serve(new Exchange({ by, from }, incoming))
       if (response === undefined) return failIndefinitely('down', 'connection reset by peer')
       const { status, body } = response.reply
+      if (incoming.discardsBody && status < 300) return { status, body: emptyBody }
       const causes = this.#ctx.keepsHistory ? causesOfRejection(response) : undefined
       return causes === undefined ? { status, body } : { status, body, causes }
     } finally {

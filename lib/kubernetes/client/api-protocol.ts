@@ -35,6 +35,10 @@ export interface ApiRequest {
    * a revision in `since`, its object is a delta (see object/delta.ts) from the state at that revision.
    */
   readonly light?: boolean
+  /** The sender reads only the status of a success, so the server need not build or send its body. */
+  readonly discardsBody?: boolean
+  /** The user that a flood stands for. Only the actors of a flood may set it. */
+  readonly floodUser?: string
   /** Why the client writes. The API server records this in the cluster's history, and does not store it. */
   readonly why?: Attribution
 }

@@ -27,7 +27,15 @@ export {
 export { type CandidateProtocol, type ElectionTiming, LeaderElector } from './leader-elector.js'
 export { forEachPage } from './pager.js'
 export type { ThrottlingObserver } from './rate-limiter.js'
-export { formatQuery, groupResource, type ObjectName, type Resource, resourcePath, resources } from './resource.js'
+export {
+  formatQuery,
+  groupResource,
+  type ObjectName,
+  type Query,
+  type Resource,
+  resourcePath,
+  resources
+} from './resource.js'
 export {
   type ApiError,
   type ApiResult,

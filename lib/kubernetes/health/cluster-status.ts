@@ -1,6 +1,7 @@
 // The types of a running cluster's status, as `kabuki status -o json` prints it.
 
 import type { LinkCondition } from '../../runtime/actor/index.js'
+import type { FloodResults } from '../flood/index.js'
 import type { NetworkStatus } from '../network/index.js'
 
 export interface ClusterStatus {
@@ -112,6 +113,7 @@ export interface FaultLine {
   readonly text: string
   readonly targets: readonly string[]
   readonly untilMs?: number
+  readonly flood?: FloodResults
 }
 
 export interface MachineStatus {

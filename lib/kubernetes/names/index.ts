@@ -274,6 +274,7 @@ export {
 } from './built-in-node-label-and-taint.js'
 export { dnsActor, dnsReplacedAnnotation, dnsSliceManager, dnsUser } from './dns-server-names.js'
 export { providedNodeIpAnnotation, uninitializedTaint } from './external-cloud-provider.js'
+export { floodClientActor, flooderActor } from './flood-names.js'
 export { type KabukiPlural, kabukiGroup, kabukiGroupVersion, kabukiResourceNames } from './kabuki-api-group.js'
 export {
   type Candidate,

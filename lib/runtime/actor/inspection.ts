@@ -56,6 +56,8 @@ export interface InspectionReport {
   failure?: string
   /** The first rule that a user's controller has broken, such as by a loop that did not end. */
   brokenRule?: string
+  /** What the faults that this actor carries out have done, by ID. */
+  faultResults?: Readonly<Record<string, object>>
 }
 
 /** `object` is the name of an object in the history, if the question is about one. */

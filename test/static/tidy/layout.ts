@@ -175,10 +175,6 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/kubernetes/network': { imports: ports },
   'lib/kubernetes/container-environment': { imports: ['lib/runtime/std', ...of('kubernetes', 'object network kinds')] },
-  'lib/kubernetes/health': {
-    imports: [...base, ...of('kubernetes', 'names object')],
-    types: ['lib/runtime/trace', 'lib/kubernetes/network']
-  },
   'lib/kubernetes/volumes': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], types: ['lib/kubernetes/kinds'] },
   'lib/kubernetes/devices': {
     imports: ['lib/runtime/std', ...of('kubernetes', 'feature-gates object cel')],
@@ -186,6 +182,11 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/kubernetes/network/ingress-router/node': { imports: [...realPorts, 'lib/kubernetes/network'], node: true },
   'lib/kubernetes/client': { imports: [...base, ...api, 'lib/kubernetes/aspects'] },
+  'lib/kubernetes/flood': { imports: [...base, ...of('kubernetes', 'names client')], types: ['lib/kubernetes/object'] },
+  'lib/kubernetes/health': {
+    imports: [...base, ...of('kubernetes', 'names object')],
+    types: ['lib/runtime/trace', ...of('kubernetes', 'network flood')]
+  },
   'lib/kubernetes/apiserver': {
     imports: [
       ...ports,
@@ -400,7 +401,7 @@ export const layout: Readonly<Record<string, Folder>> = {
 
   'lib/faults': {
     imports: [...base, ...of('kubernetes', 'names object')],
-    types: ['lib/runtime/trace', ...of('kubernetes', 'apiserver kubelet')],
+    types: ['lib/runtime/trace', ...of('kubernetes', 'apiserver kubelet flood')],
     packages: ['fastest-levenshtein', 'shlex']
   },
   'lib/faults/sim': {
@@ -685,7 +686,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...component,
       ...of('runtime', 'supervisor protobuf'),
       ...of('store', 'storage raft member etcd etcd-storage'),
-      ...of('kubernetes', 'apiserver controllers scheduler kubelet proxy fabric'),
+      ...of('kubernetes', 'apiserver controllers scheduler kubelet proxy fabric flood'),
       ...of('containers', 'runtime pod-network runc shell host-program js-module images'),
       ...of('containers', 'stand-in simulated node-runtimes'),
       ...of('tools/chaos', 'probe clients'),

@@ -306,9 +306,10 @@ export class SimulatedHost implements ExperimentHost {
   }
 
   faults(): PendingResult<FaultList> {
-    // Only the hits of an API rule change while a fault is active.
-    if (this.#faults?.value?.faults.every(({ hits }) => hits === undefined) !== true)
-      this.#faults = this.cluster.list(faultOwner)
+    // Only the hits of an active API rule change, and the results of a flood.
+    const { faults = [], ended = [] } = this.#faults?.value ?? {}
+    const mayChange = faults.some(({ hits }) => hits !== undefined) || ended.some(({ flood }) => flood !== undefined)
+    if (this.#faults?.value === undefined || mayChange) this.#faults = this.cluster.list(faultOwner)
     return this.#faults
   }
 

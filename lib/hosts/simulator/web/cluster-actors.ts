@@ -24,6 +24,7 @@ const simulatedActorNames = [
   'controller-manager',
   'dns',
   'fabric',
+  'flooder',
   'kube-proxy',
   'kubelet',
   'prober',

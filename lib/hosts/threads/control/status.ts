@@ -24,9 +24,10 @@ export interface StatusSource extends ClusterWithFaults {
 
 export async function collectClusterStatus(cluster: StatusSource): Promise<ClusterStatus> {
   const { runtime } = cluster
-  const [threads, members] = await Promise.all([
+  const [threads, members, faultList] = await Promise.all([
     runtime.status(),
-    cluster.membership?.keys && cluster.membership.list()
+    cluster.membership?.keys && cluster.membership.list(),
+    cluster.loadedFaults?.list()
   ])
   const actors = await markRemovedMembers(cluster, actorsOf(cluster, threads))
   return {
@@ -61,7 +62,7 @@ export async function collectClusterStatus(cluster: StatusSource): Promise<Clust
     })),
     actors,
     ...leadersOf(actors),
-    faults: cluster.loadedFaults?.injector.activeFaults ?? [],
+    faults: faultList?.faults ?? [],
     cuts: runtime.faults.cut,
     noise: runtime.faults.noise ?? {},
     slowMs: runtime.faults.slowMs

@@ -7,9 +7,11 @@ import {
   bootRequestFor,
   type FaultBase,
   type FaultConditions,
+  FaultError,
   type FaultHitCounts,
   type FaultSteps,
   type FaultTopology,
+  FloodControl,
   type HostAction,
   KubeletConditions,
   needsRunningTarget,
@@ -42,6 +44,7 @@ export class ClusterFaultHost extends ThreadsHost {
   readonly #discovery: TopologyDiscovery
   readonly #rules: ApiRules
   readonly #kubelets: KubeletConditions
+  readonly #floods = new FloodControl({ sharesThread: true })
   #stoppedNodes: readonly string[] = []
 
   /** `powerOff` is called when a node that is shutting down has ended its pods. */
@@ -79,6 +82,7 @@ export class ClusterFaultHost extends ThreadsHost {
   protected override async checkAction(act: HostAction): Promise<void> {
     if (act.act === 'terminate' && this.#planOf(act.machine)?.zone === undefined)
       throw new Error(`no cloud runs ${act.machine}: start the cluster with --zones`)
+    if (act.act === 'flood' && this.#floods.rejection !== undefined) throw new Error(this.#floods.rejection)
     // The target need not be running yet, because a controller that has not started is started just before the fault.
     if (act.act === 'kill' || act.act === 'pause')
       await super.checkAction(act, this.#discovery.canStartOnDemand(act.target))
@@ -91,7 +95,9 @@ export class ClusterFaultHost extends ThreadsHost {
 
   override async applyConditions(conditions: FaultConditions): Promise<void> {
     const networkUpdate = this.#setStoppedNodes(conditions)
+    const floodChange = this.#floods.enforce(conditions)
     await Promise.all([
+      floodChange && this.#cluster.runtime.perform(() => floodChange),
       super.applyConditions(conditions),
       networkUpdate,
       ...this.#kubelets.applyConditions(conditions).map(runSteps)
@@ -113,7 +119,7 @@ export class ClusterFaultHost extends ThreadsHost {
     ])
   }
 
-  override async perform(act: HostAction): Promise<string | ActionReport> {
+  override async perform(act: HostAction, faultId: string): Promise<string | ActionReport> {
     const boot = bootRequestFor(act, this.#cluster.topology.machines)
     if (boot !== undefined) this.components.tellSupervisor(machineOf(boot.address), 'setBoot', boot)
     switch (act.act) {
@@ -121,7 +127,7 @@ export class ClusterFaultHost extends ThreadsHost {
         return this.#kill(act)
       case 'stop':
       case 'pause':
-        return super.perform(act)
+        return super.perform(act, faultId)
       case 'killPod':
       case 'pausePod':
         return actOnPod(this.#cluster.runtime, act)
@@ -131,6 +137,8 @@ export class ClusterFaultHost extends ThreadsHost {
         return corruptVolumes(this.#cluster.runtime.faultyVolumes, act)
       case 'letGo':
         return this.#rules.release(act.rule)
+      case 'flood':
+        return this.#awaitFlood(faultId)
       case 'terminate':
         return this.#terminate(act.machine, act.forMs)
       default:
@@ -153,8 +161,15 @@ export class ClusterFaultHost extends ThreadsHost {
     }
   }
 
-  override hitCounts(): FaultHitCounts {
-    return this.#rules.hits
+  override async hitCounts(): Promise<FaultHitCounts> {
+    const inspection = await this.#cluster.runtime.inspect(this.#floods.address)
+    return { ...this.#floods.hitCountsOf(inspection), ...this.#rules.hits }
+  }
+
+  async #awaitFlood(id: string): Promise<string> {
+    const outcome = await this.#cluster.runtime.perform(() => this.#floods.awaitStart(id))
+    if (outcome instanceof FaultError) throw outcome
+    return outcome
   }
 
   /** Volumes lose power after their containers have frozen, so that no program sees its data disappear. */

@@ -5,13 +5,13 @@ import { createHash, randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import {
+  describeHits,
   type Fault,
   FaultError,
   type FaultEvent,
   type FaultRecord,
   faultKindOf,
   formatFault,
-  formatHitCount,
   readFault
 } from '../../../faults/index.js'
 import type { KabukiObject } from '../../../kubernetes/apiserver/index.js'
@@ -126,7 +126,7 @@ export class FaultObjects {
   }
 
   #handleFaultEvent({ type, record }: FaultEvent): void {
-    const { fault, text, targets, hits, warnings = [] } = record
+    const { fault, text, targets, warnings = [] } = record
     const name = toObjectName(record.id)
     if (faultKindOf(fault).endsFaults === true) return
     const existing = this.#entries.get(name)
@@ -139,8 +139,7 @@ export class FaultObjects {
     const hit =
       isDeepStrictEqual(targets, fault.targets) || targets.length === 0 ? '' : `; it hit ${targets.join(', ')}`
     if (type === 'began') this.#events.record(entry.metadata, 'Injected', [`${text}${hit}`, ...warnings].join('; '))
-    else
-      this.#events.record(entry.metadata, 'Ended', `${text}${hits === undefined ? '' : `; it ${formatHitCount(hits)}`}`)
+    else this.#events.record(entry.metadata, 'Ended', [text, describeHits(record) ?? []].flat().join('; '))
     const active = new Set(this.#driver.injector.activeFaults.map(({ id }) => id))
     if (!entry.isObject && !active.has(record.id)) this.#entries.delete(name)
     const ended = [...this.#entries.values()].filter(
@@ -200,7 +199,7 @@ function toFaultObject(
     hits: record?.hits,
     held: active?.held,
     endsAt: active?.untilMs === undefined ? undefined : formatApiTime(active.untilMs),
-    message: failure ?? (record?.hits === undefined ? undefined : `it ${formatHitCount(record.hits)}`)
+    message: failure ?? (record && describeHits(record))
   }
   return { metadata, spec, status }
 }

@@ -1,5 +1,6 @@
 // Builds the ordered list of authorizers.
 
+import { isFloodUser } from '../authentication/flood-user.js'
 import { mastersGroup } from '../authentication/user.js'
 import type { ServerContext } from '../context/actor-protocol.js'
 import { type Authorizer, allowed, noOpinion } from './authorizer.js'
@@ -8,10 +9,10 @@ import { nodeAuthorizer } from './node/node-authorizer.js'
 import { rbacAuthorizer } from './rbac/rbac-authorizer.js'
 import { WebhookAuthorizer, type WebhookAuthorizerSettings } from './webhook-authorizer.js'
 
-/** Like upstream's privileged group, system:masters may do everything, regardless of the other authorizers. */
+/** As upstream, system:masters may do everything, regardless of the other authorizers. So may a flood. */
 const masters: Authorizer = {
   name: 'SystemMasters',
-  decide: ({ groups }) => (groups.includes(mastersGroup) ? allowed : noOpinion)
+  decide: user => (user.groups.includes(mastersGroup) || isFloodUser(user) ? allowed : noOpinion)
 }
 
 /** Allows every request that no earlier authorizer denied. */

@@ -6,7 +6,8 @@
 
 import { type Flow, machineOf } from '../../../runtime/actor/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
-import { dnsActor, dnsUser } from '../../names/index.js'
+import { dnsActor, dnsUser, floodClientActor, flooderActor } from '../../names/index.js'
+import { userOfFlood } from '../authentication/flood-user.js'
 import type { RequestAuthenticator } from '../authentication/request-authenticator.js'
 import type { AuthenticationContext } from '../authentication/token-authenticator.js'
 import {
@@ -29,7 +30,7 @@ export const authentication = (deps: {
     const user =
       origin.by === 'http'
         ? deps.authenticator.authenticate(deps.authentication, origin.request)
-        : (incoming.user ?? userOfAddress(origin.from))
+        : (incoming.user ?? userOfMessage(origin.from, incoming.floodUser))
     if (user !== undefined && 'next' in user) return awaitUser(exchange, user)
     incoming.user = user
   }
@@ -37,6 +38,13 @@ export const authentication = (deps: {
 
 function* awaitUser({ incoming }: Exchange, user: Flow<User | undefined>): Flow<void> {
   incoming.user = yield* user
+}
+
+/** Another actor that names a user is not authenticated. */
+function userOfMessage(from: string, floodUser: string | undefined): User | undefined {
+  if (floodUser === undefined) return userOfAddress(from)
+  const isFlood = from === flooderActor || from === `${machineOf(from)}/${floodClientActor}`
+  return isFlood ? userOfFlood(floodUser) : undefined
 }
 
 const cachedUsersMax = 8192

@@ -72,10 +72,8 @@ function* serveUnary(deps: DispatchDependencies, exchange: Exchange, serve: Serv
     }
   }
   // Join a chunked body, because a reply to an actor cannot be chunked and the audit log needs the whole body.
-  if (
-    reply.chunks !== undefined &&
-    (origin.by === 'message' || incoming.auditRecord?.isLevelAtLeast('RequestResponse'))
-  )
+  const isReadByActor = origin.by === 'message' && !incoming.discardsBody
+  if (reply.chunks !== undefined && (isReadByActor || incoming.auditRecord?.isLevelAtLeast('RequestResponse')))
     reply = yield* joinChunks(reply)
   if (isForwarded) return { reply, warnings, form: 'forwarded', resourceRequest }
   return { reply, warnings: call?.warnings ?? warnings, form: call?.accepted.form, resourceRequest }

@@ -30,6 +30,8 @@ export interface IncomingRequest {
    */
   readonly heads?: ApiRequest['heads'] | undefined
   readonly light: boolean
+  readonly discardsBody: boolean
+  readonly floodUser: string | undefined
   readonly agent: string
   /** The filters set this field and the next three. The user stays undefined if the credentials are invalid. */
   user: User | undefined
@@ -60,6 +62,8 @@ export function requestFromHttp(request: HttpRequest, timeoutMs: number): Incomi
     why: undefined,
     heads: undefined,
     light: false,
+    discardsBody: false,
+    floodUser: undefined,
     agent: (headers['user-agent'] ?? 'unknown').split('/')[0] as string,
     user: undefined,
     auditRecord: undefined,
@@ -88,6 +92,8 @@ export function requestFromMessage(from: string, request: ApiRequest, timeoutMs:
     why: request.why,
     heads: request.heads,
     light: request.light === true,
+    discardsBody: request.discardsBody === true,
+    floodUser: request.floodUser,
     agent,
     user: undefined,
     auditRecord: undefined,

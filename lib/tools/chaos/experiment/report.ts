@@ -1,6 +1,6 @@
 // The result of an experiment, as `-o json` prints it and as text.
 
-import { warningLine } from '../../../faults/index.js'
+import { type FloodResults, formatFloodResults, warningLine } from '../../../faults/index.js'
 import { formatDuration, toPrintable, wrapText } from '../../../runtime/std/index.js'
 import { acceptedLines, type Judgement, unwrappedFieldLines, type Verdict } from '../../findings/index.js'
 import { formatProbeReport, type ProbeReport, plainClock, type RunClock } from '../probe/index.js'
@@ -29,6 +29,8 @@ export interface ExperimentReport {
   readonly clock: RunClock
   readonly checks: readonly ExperimentCheck[]
   readonly probes: readonly (ProbeReport & { readonly name: string })[]
+  /** The floods in the order of their start. This is present if there was one. */
+  readonly floods?: readonly FloodReport[]
   /** This is present if a step has a `measure`. */
   readonly measures?: readonly MeasureResult[]
   /** This is present if the experiment has a workload, and the run reached its final read. */
@@ -49,6 +51,12 @@ export interface ExperimentReport {
   readonly hash?: string
   /** The time of the first step in the trace of a simulator run. */
   readonly startedMs?: number | undefined
+}
+
+export interface FloodReport extends FloodResults {
+  /** The ID of the fault, and the name of its step. */
+  readonly id: string
+  readonly name: string
 }
 
 export interface ExperimentCheck {
@@ -176,11 +184,24 @@ export function reportLines(
   return [
     wrapText(question || file, width),
     ...sections,
+    ...floodLines(report.floods ?? [], width),
     ...closing,
     ...(references.length === 0 ? [] : ['', ...references]),
     '',
     `${verdict} after ${formatDuration(report.clusterTookMs)} ${where}`
   ]
+}
+
+function floodLines(floods: readonly FloodReport[], width: number): string[] {
+  const indented = (indent: string, text: string): string[] =>
+    wrapText(toPrintable(text), width - indent.length)
+      .split('\n')
+      .map(line => indent + line)
+  const lines = floods.flatMap(flood => [
+    ...indented('  ', `${flood.id}: ${flood.name}`),
+    ...indented('    ', formatFloodResults(flood))
+  ])
+  return lines.length === 0 ? [] : ['', 'Floods', ...lines]
 }
 
 function checkText(check: ExperimentCheck, file: string): string {

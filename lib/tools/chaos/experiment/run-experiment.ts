@@ -213,6 +213,9 @@ export class ExperimentRun {
     const unfired = this.#describeUnfiredRules()
     if (hasFailed || this.#experiment.isStudy === true) notes.unshift(...unfired)
     else doubts.push(...unfired)
+    const { floods } = executor
+    for (const { path, report } of floods.filter(({ report }) => report.isInvalid === true))
+      errors.push(formatProblemAt(this.#experiment, path, `no request of this flood succeeded: ${report.lastError}`))
     if (!hasFailed) errors.push(...doubts)
     const isPass = errors.length === 0 && !hasFailed
     const needsCheck = isPass && this.#experiment.isStudy !== true
@@ -233,6 +236,7 @@ export class ExperimentRun {
       clock,
       checks,
       probes,
+      ...(floods.length > 0 && { floods: floods.map(({ report }) => report) }),
       ...(measures.length > 0 && { measures }),
       ...(workload && { workload }),
       ...(this.#recorder?.diagnosis && { diagnosis: this.#recorder.diagnosis }),
@@ -420,13 +424,16 @@ export class ExperimentRun {
   *#cleanUp(): Task<void> {
     this.#activity = 'healing'
     this.#faults ??= yield* this.#context.executor.heal()
+    if (!this.#isInterrupted) yield* this.#context.executor.awaitFloods()
     if (this.#startedMs !== undefined && this.#experiment.probes.some(({ call }) => call === 'api/write'))
       yield* this.#context.objects.delete(probeObject)
     yield* deleteObjects([...this.#claimed, ...(this.#context.workload?.context.pods.created ?? [])], this.#context)
   }
 
   #describeUnfiredRules(): string[] {
-    const unfired = new Set(this.#faults?.filter(({ hits }) => hits === 0).map(({ id }) => id))
+    const unfired = new Set(
+      this.#faults?.filter(({ hits, flood }) => hits === 0 && flood === undefined).map(({ id }) => id)
+    )
     const injections = this.#context.executor.injections.filter(({ response }) => unfired.has(response.value?.id ?? ''))
     return injections.map(({ step }) =>
       formatProblemAt(this.#experiment, step.path, 'this rule never fired, so it tested nothing: check its filters')

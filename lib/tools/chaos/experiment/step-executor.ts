@@ -34,6 +34,7 @@ import type { ConditionObserver } from './condition-observer.js'
 import type { ConditionResult } from './expected-condition.js'
 import type { ActionStep, Manifest, TargetCommand } from './experiment.js'
 import type { ExperimentProber } from './prober.js'
+import type { FloodReport } from './report.js'
 import { resolveSelection } from './selected-pods.js'
 import type { FaultPeriod } from './timeline.js'
 import { awaitWatchers } from './watchers-step.js'
@@ -72,6 +73,9 @@ const faultStartMs = 1_000
 /** A fault's command runs this often. It gets a few more tries after the fault, because some replicas answer late. */
 const lookup = { everyMs: 1_000, lateTriesMax: 3 }
 const failedCallsPollMs = 100
+const floodPollMs = 100
+/** This is longer than a flood's default timeout. */
+const floodEndMs = 15_000
 const uncordonTimeoutMs = 30_000
 const passed = (text = ''): ConditionResult => ({ holds: true, text })
 const toConditionResult = (response: ApiResult<unknown>): ConditionResult =>
@@ -162,6 +166,30 @@ export class StepExecutor {
       warnings.map(text => `${fault.action}: ${text}`)
     )
     return [...new Set([...all, ...addedLater])]
+  }
+
+  /** The results of the floods, each with the path of its step. Call it after `awaitFloods`. */
+  get floods(): { readonly path: string; readonly report: FloodReport }[] {
+    const ended = [...this.#endedFaults]
+    // The file can reuse an ID, so each record is matched once, starting with the newest.
+    const newestFirst = this.injections.toReversed().flatMap(({ step, response }) => {
+      const index = step.fault.action === 'flood' ? ended.findLastIndex(({ id }) => id === response.value?.id) : -1
+      const [record] = index < 0 ? [] : ended.splice(index, 1)
+      if (record?.flood === undefined) return []
+      return [{ path: step.path, report: { id: record.id, name: step.name, ...record.flood } }]
+    })
+    return newestFirst.reverse()
+  }
+
+  /** Waits until the last requests of the ended floods have their results, which takes at most their timeout. */
+  *awaitFloods(): Task<void> {
+    const openMs = this.#endedFaults.flatMap(({ fault, flood }) => (flood ? (fault.timeoutMs ?? 0) + floodEndMs : []))
+    const deadlineMs = this.#host.nowMs() + Math.max(0, ...openMs)
+    while (this.#host.nowMs() < deadlineMs) {
+      yield* sleep(this.#host, floodPollMs)
+      this.#endedFaults = (yield* awaitResult(this.#host.faults())).ended
+      if (this.#endedFaults.every(({ flood }) => (flood?.open ?? 0) === 0)) return
+    }
   }
 
   /** Returns the faults and other disruptive steps in order, with times from `startedMs`. Call it after `heal`. */

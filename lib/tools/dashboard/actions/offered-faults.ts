@@ -10,6 +10,7 @@ export type FaultTargetKind = 'machine' | 'member' | 'node' | 'pod' | 'api'
 
 function canTarget({ targetType, random }: FaultKind, targetKind: FaultTargetKind): boolean {
   if (targetType === 'component') return false // The forms target machines and pods.
+  if (targetType === 'apiserver') return targetKind === 'api'
   if (random?.role === 'store') return targetKind === 'member'
   if (targetKind === 'pod') return targetType.includes('pod')
   if (targetKind === 'api') return targetType.includes('nothing')

@@ -6,7 +6,7 @@ import {
   catalogue,
   type FaultKind,
   type FaultRecord,
-  formatHitCount,
+  formatHits,
   formatNames,
   warningLine
 } from '../../../../../faults/index.js'
@@ -76,11 +76,11 @@ function FaultLine({
   readonly record: FaultRecord
   readonly nowMs: number
 }) {
-  const { id, text, targets, fault, untilMs, endedMs, hits, held = 0, warnings = [] } = record
+  const { id, text, targets, fault, untilMs, endedMs, held = 0, warnings = [] } = record
   const isActive = endedMs === undefined
   const notes = [
     targets.some(target => !fault.targets.includes(target)) && `hit ${formatNames(targets)}`,
-    hits !== undefined && formatHitCount(hits),
+    formatHits(record),
     isActive && held > 0 && `holds ${formatCount(held, fault.watch === undefined ? 'request' : 'stream')}`,
     isActive &&
       (untilMs === undefined

@@ -1,0 +1,65 @@
+// The flooder actor sends the requests of all `flood` faults, and counts their results. It starts with the first flood.
+// The logic is in lib/kubernetes/flood.
+
+import {
+  Flood,
+  type FlooderProtocol,
+  type FloodPlan,
+  floodMetrics,
+  NodeClients
+} from '../lib/kubernetes/flood/index.js'
+import { type Actor, type Context, reject } from '../lib/runtime/actor/index.js'
+
+export interface FlooderArgs {
+  /** Whether the clients on the nodes run in this actor's thread. */
+  readonly sharesThread: boolean
+  /** The floods that are active when this incarnation starts. The supervisor sets this. */
+  readonly faults?: FloodPlan
+}
+
+interface FlooderState {
+  /** The floods by ID, oldest first. */
+  readonly floods: Map<string, Flood>
+  readonly nodeClients: NodeClients
+}
+
+const endedFloodsMax = 100
+const noFloods: FloodPlan = { floods: [], stoppedNodes: [] }
+
+export const flooder: Actor<FlooderProtocol, FlooderArgs, FlooderState> = {
+  name: 'flooder',
+  init(ctx, { sharesThread, faults }) {
+    const state: FlooderState = { floods: new Map(), nodeClients: new NodeClients(ctx, sharesThread) }
+    // A host reads the results without a message, so looking at them does not change a simulated run.
+    ctx.onInspect(report => {
+      report.faultResults = Object.fromEntries([...state.floods].map(([id, { tally }]) => [id, tally.results]))
+    })
+    follow(ctx, state, faults)
+    return state
+  },
+  on: {
+    setFaults: (ctx, state, { faults }) => follow(ctx, state, faults),
+    awaitStart(ctx, { floods }, { id }) {
+      const flood = floods.get(id)
+      if (flood?.hasEnded !== false) return reject('unknown', `the flood ${id} is not active`)
+      const reply = ctx.defer()
+      flood.onStart(problem => ctx.reply(reply, { problem }))
+      return reply
+    },
+    metrics: (_ctx, { floods }) => floodMetrics([...floods.values()].map(({ meter }) => meter))
+  },
+  down: (ctx, { nodeClients }, address) => void ctx.run(nodeClients.handleExit(address))
+}
+
+function follow(ctx: Context<FlooderProtocol>, { floods, nodeClients }: FlooderState, plan = noFloods): void {
+  const ids = new Set(plan.floods.map(({ id }) => id))
+  for (const [id, flood] of floods) if (!ids.has(id)) flood.end()
+  const stopped = new Set(plan.stoppedNodes)
+  nodeClients.setNodes(new Set(plan.floods.flatMap(({ nodes = [] }) => nodes).filter(node => !stopped.has(node))))
+  for (const spec of plan.floods) {
+    if (floods.get(spec.id)?.hasEnded === true) floods.delete(spec.id)
+    if (!floods.has(spec.id)) floods.set(spec.id, new Flood(ctx, spec, nodeClients))
+  }
+  const ended = [...floods.keys()].filter(id => !ids.has(id))
+  for (const id of ended.slice(0, -endedFloodsMax)) floods.delete(id)
+}

@@ -1,0 +1,69 @@
+// Defines what a host tells the flooder actor, and what that actor reports.
+
+import type { MetricFamily } from '../../runtime/std/index.js'
+import type { Resource } from '../client/index.js'
+
+export type FloodVerb = 'get' | 'list' | 'watch' | 'create' | 'update' | 'patch'
+
+export interface FloodSpec {
+  /** The ID of the fault. */
+  readonly id: string
+  readonly apiservers: readonly string[]
+  /** Each of these nodes has a client. Without them, there is one client outside the cluster. */
+  readonly nodes?: readonly string[] | undefined
+  readonly verb: FloodVerb
+  /** A custom resource has only its names, and is looked up when the flood starts. */
+  readonly resource: Resource | Pick<Resource, 'group' | 'plural'>
+  readonly name?: string | undefined
+  readonly namespace?: string | undefined
+  readonly selector?: string | undefined
+  readonly isProtobuf: boolean
+  readonly isFromCache: boolean
+  /** The size of the data in each created object. */
+  readonly sizeBytes: number
+  readonly user: string
+  /** Each client sends `rate` requests a second, or holds this many watches open. */
+  readonly load: { readonly rate: number } | { readonly watchers: number }
+  readonly timeoutMs: number
+  readonly retries: number
+  /** The wait before the first retry. Without it, a client retries at once. */
+  readonly backoffMs?: number | undefined
+}
+
+export interface FloodPlan {
+  readonly floods: readonly FloodSpec[]
+  /** The nodes on which no client can run, because they are down or paused. */
+  readonly stoppedNodes: readonly string[]
+}
+
+/** `sent` is the sum of the next five counts. A request that was retried counts once, by its last attempt. */
+export interface FloodResults {
+  readonly sent: number
+  readonly succeeded: number
+  /** The server responded with 429. */
+  readonly rejected: number
+  /** The client gave up, or the server responded with 504. */
+  readonly timedOut: number
+  readonly failed: number
+  readonly open: number
+  readonly retries: number
+  /** The requests that were not sent, because the flood had reached a limit. */
+  readonly skipped: number
+  /** The watches that are established now. */
+  readonly watching: number
+  /** The time from a request's first attempt to its result. It is null until a request has finished. */
+  readonly latencyMs: { readonly p50: number; readonly p99: number } | null
+  /** The error of the last request that failed, and the limit that made the flood skip one. */
+  readonly lastError?: string
+  readonly limit?: string
+  /** Set if no request has succeeded, and the server has found fault with one, as with 403 or 404. */
+  readonly isInvalid?: true
+}
+
+export interface FlooderProtocol {
+  /** Starts the new floods, and ends those that are missing. The open requests of an ended flood still finish. */
+  setFaults(request: { readonly faults: FloodPlan | undefined }): void
+  /** Replies once the flood sends requests, or with the reason why it cannot. It rejects an unknown ID. */
+  awaitStart(flood: { readonly id: string }): { readonly problem?: string | undefined }
+  metrics(): readonly MetricFamily[]
+}

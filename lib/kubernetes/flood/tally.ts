@@ -1,0 +1,79 @@
+// Counts the requests of one flood by their result, and keeps their latencies.
+
+import { type AttemptResult, isRetryable, isSuccess } from './attempt.js'
+import type { FloodResults } from './protocol.js'
+
+/** Latencies keep three digits, so that each power of ten has at most 900 buckets. */
+const latencyDigits = 3
+const latencyMsMin = 0.01
+const errorLengthMax = 300
+
+export class Tally {
+  sent = 0
+  retries = 0
+  watching = 0
+  readonly #counts = { succeeded: 0, rejected: 0, timedOut: 0, failed: 0 }
+  readonly #countsByLatency = new Map<number, number>()
+  #finished = 0
+  #skipped = 0
+  #limit: string | undefined
+  #lastError: string | undefined
+  #hasClientError = false
+
+  get open(): number {
+    return this.sent - this.#finished
+  }
+
+  skip(limit: string): void {
+    this.#skipped++
+    this.#limit = limit
+  }
+
+  finish(result: AttemptResult, tookMs: number): void {
+    const outcome = outcomeOf(result)
+    const bucket = Number(Math.max(latencyMsMin, tookMs).toPrecision(latencyDigits))
+    this.#finished++
+    this.#counts[outcome]++
+    this.#countsByLatency.set(bucket, (this.#countsByLatency.get(bucket) ?? 0) + 1)
+    if (outcome !== 'failed') return
+    this.#lastError = `${result.code || ''} ${result.message ?? ''}`.trim().slice(0, errorLengthMax)
+    this.#hasClientError ||= !isRetryable(result)
+  }
+
+  get results(): FloodResults {
+    const { sent, open, retries, watching } = this
+    return {
+      sent,
+      ...this.#counts,
+      open,
+      retries,
+      skipped: this.#skipped,
+      watching,
+      latencyMs: this.#latencyMs(),
+      ...(this.#lastError !== undefined && { lastError: this.#lastError }),
+      ...(this.#limit !== undefined && { limit: this.#limit }),
+      ...(this.#hasClientError && this.#counts.succeeded === 0 && { isInvalid: true })
+    }
+  }
+
+  /** Uses the nearest-rank method. */
+  #latencyMs(): FloodResults['latencyMs'] {
+    if (this.#finished === 0) return null
+    const buckets = Float64Array.from(this.#countsByLatency.keys()).sort()
+    const percentile = (percent: number): number => {
+      let rank = Math.ceil((percent * this.#finished) / 100)
+      for (const bucket of buckets) {
+        rank -= this.#countsByLatency.get(bucket) as number
+        if (rank <= 0) return bucket
+      }
+      return 0
+    }
+    return { p50: percentile(50), p99: percentile(99) }
+  }
+}
+
+function outcomeOf(result: AttemptResult): 'succeeded' | 'rejected' | 'timedOut' | 'failed' {
+  if (isSuccess(result)) return 'succeeded'
+  if (result.code === 429) return 'rejected'
+  return result.isTimeout === true ? 'timedOut' : 'failed'
+}
