@@ -82,7 +82,7 @@ interface RandomFaultOptions {
   readonly role?: 'store'
   /** The fault is generated only for actors with these roles. */
   readonly roles?: readonly string[]
-  /** The fault is generated only if it is requested by name, because it destroys data. */
+  /** The fault is generated only if it is requested by name, as when it destroys data. */
   readonly isOptIn?: true
 }
 

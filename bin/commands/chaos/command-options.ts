@@ -36,9 +36,10 @@ function defineFault(command: Command, kind: FaultKind): void {
     command.addArgument(choices === undefined ? argument : argument.choices(choices))
   }
   const options = Object.entries(faultOptionsOf(kind))
+  const limitFlag = options.some(([, { flag }]) => flag === 'timeout') ? 'wait-timeout' : 'timeout'
   for (const option of [
     ...options.map(([, option]) => flagOf(option)),
-    ...waitOptions(),
+    ...waitOptions(limitFlag),
     dataDirOption(),
     outputOption()
   ])
@@ -48,13 +49,15 @@ function defineFault(command: Command, kind: FaultKind): void {
       options.map(([field, { flag }]) => [field, command.getOptionValue(camelCase(flag))])
     )
     const fault = readFault({ action: kind.name, targets: command.args, ...fields })
+    command.setOptionValue('timeout', command.getOptionValue(camelCase(limitFlag)))
     await (await import('./chaos.js')).chaos(fault, command.opts())
   })
 }
 
-const waitOptions = (): Option[] => [
+/** `limitFlag` is `timeout`, unless the fault has an option of that name. */
+const waitOptions = (limitFlag: string): Option[] => [
   new Option('--wait', 'report the effects until the cluster recovers; exit with 1 if it does not recover in time'),
-  new Option('--timeout <duration>', 'time limit for --wait, up to 1h; default: 1m more than --for').argParser(
+  new Option(`--${limitFlag} <duration>`, 'time limit for --wait, up to 1h; default: 1m more than --for').argParser(
     durationParser(3_600_000)
   )
 ]

@@ -2,16 +2,15 @@
 // runtimes on threads.
 
 import t from 'tap'
-import { catalogue } from '../../../lib/faults/index.js'
 import { isLong } from '../../support/long.js'
 import { variants } from './effects/expectations.js'
-import { runCell, runFaultMatrix } from './effects/fault-matrix.js'
+import { matrixFaults, runCell, runFaultMatrix } from './effects/fault-matrix.js'
 import { simulatorBackend } from './effects/simulator-backend.js'
 
-t.test('the table of expected effects covers every fault in the catalogue', async t => {
+t.test('the table of expected effects covers every fault that can reach a pod', async t => {
   t.strictSame(
     Object.keys(variants),
-    catalogue.flatMap(({ name, endsFaults }) => (endsFaults ? [] : name))
+    matrixFaults.map(({ name }) => name)
   )
 })
 

@@ -7,6 +7,7 @@ import { clusterActors } from '../../../lib/hosts/simulator/node/cluster-seed.js
 import type { ApiRef } from '../../../lib/kubernetes/client/index.js'
 import type { PendingResult } from '../../../lib/runtime/sim/index.js'
 import { type ClusterUnderTest, clusterConfig } from './table/cluster-under-test.js'
+import { apiserver } from './table/rows/floods.js'
 import { rows, runTable } from './table/table.js'
 import { components, members, neededMembers, nodes, noTarget, pods, stoppable } from './table/target-cases.js'
 
@@ -68,6 +69,7 @@ function simulatedSubject(): ClusterUnderTest {
 const requiredTargets = {
   part: [[nodes], [components], [neededMembers]],
   component: [[stoppable]],
+  apiserver: [[apiserver]],
   'part or pod': [[nodes], [components], [neededMembers], [pods]],
   machine: [[nodes, neededMembers, members]],
   'pod or machine': [[neededMembers, members]], // Only real containers have faulty volumes.

@@ -42,9 +42,12 @@ const affectsWholeMachine = ({ targetType }: FaultKind, target: string): boolean
 const isLikeAnyPod = ({ targetType, name }: FaultKind, target: string): boolean =>
   target.startsWith('hostNetwork') && targetType !== 'link' && name !== 'kill'
 
+/** A flood reaches no pod. The overload benchmark compares its effect on the API with upstream. */
+export const matrixFaults = catalogue.filter(({ name, endsFaults }) => endsFaults !== true && name !== 'flood')
+
 const allCells: readonly MatrixCell[] = (Object.keys(targets) as TargetKind[]).flatMap(target =>
-  catalogue
-    .filter(kind => kind.endsFaults !== true && !affectsWholeMachine(kind, target) && !isLikeAnyPod(kind, target))
+  matrixFaults
+    .filter(kind => !affectsWholeMachine(kind, target) && !isLikeAnyPod(kind, target))
     .flatMap(({ name: action }) =>
       (variants[action] ?? [{ on: {} }]).map(variant => ({
         name: `${action} ${variant.flags ?? ''}`.trim(),

@@ -11,6 +11,7 @@ import { apiRows } from './rows/api.js'
 import { clockRows } from './rows/clocks.js'
 import { componentRows, stopRows } from './rows/components.js'
 import { diskRows } from './rows/disks.js'
+import { floodRows } from './rows/floods.js'
 import { linkRows } from './rows/links.js'
 import { nodeRows } from './rows/nodes.js'
 import { podRows } from './rows/pods.js'
@@ -24,7 +25,8 @@ export const rows: readonly FaultRow[] = [
   ...podRows,
   ...clockRows,
   ...nodeRows,
-  ...stopRows
+  ...stopRows,
+  ...floodRows
 ]
 
 const titleOf = ({ fault: { action, ...options }, extraArguments = [], healAction, isOnce }: FaultRow): string =>
