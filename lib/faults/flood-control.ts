@@ -23,7 +23,7 @@ const supervisor = 'root/root' as Ref<Supervisor>
 const floodsMax = 16
 const replyTimeoutMs = 5_000
 const startTimeoutMs = 30_000
-const startPollMs = 10
+const startPollMs = 1
 
 export class FloodControl {
   readonly address: string = flooder

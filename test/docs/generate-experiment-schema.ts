@@ -6,7 +6,7 @@
 import { camelCase, catalogue, faultOptionsOf, targetParametersOf } from '../../lib/faults/index.js'
 import { controllersMax } from '../../lib/kubernetes/topology/index.js'
 import { clusterOptions, durationRangesMs } from '../../lib/tools/chaos/experiment/cluster-options.js'
-import { assertionsMax, probesMax, stepsMax } from '../../lib/tools/chaos/experiment/experiment.js'
+import { assertionsMax, floodCounts, probesMax, stepsMax } from '../../lib/tools/chaos/experiment/experiment.js'
 import { tolerableAnomalies } from '../../lib/tools/chaos/experiment/workload/checks/anomalies.js'
 import { clientsMax } from '../../lib/tools/chaos/experiment/workload/workload-parser.js'
 import { percentiles, serviceEntries } from '../../lib/tools/chaos/probe/index.js'
@@ -64,11 +64,12 @@ const stepKinds = [
     jitter: described('Adds up to this much to a duration, as the seed chooses.', ref('duration'))
   },
   {
-    count: described('Counts objects, their writes or the failed calls of a probe. It needs `measure`.', {
+    count: described('Counts objects, their writes, failed calls or the requests of a flood. It needs `measure`.', {
       anyOf: [
         ref('condition'),
         object({ writes: conditionFields.get, namespace, selector: conditionFields.selector }, ['writes']),
-        object({ failedCalls: text('The name of a probe.') }, ['failedCalls'])
+        object({ failedCalls: text('The name of a probe.') }, ['failedCalls']),
+        object({ flood: text('The id of a flood.'), of: { enum: floodCounts } }, ['flood', 'of'])
       ]
     })
   },

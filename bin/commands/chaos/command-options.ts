@@ -50,7 +50,7 @@ function defineFault(command: Command, kind: FaultKind): void {
     )
     const fault = readFault({ action: kind.name, targets: command.args, ...fields })
     command.setOptionValue('timeout', command.getOptionValue(camelCase(limitFlag)))
-    await (await import('./chaos.js')).chaos(fault, command.opts())
+    await (await import('./chaos.js')).chaos(fault, command.opts(), limitFlag)
   })
 }
 

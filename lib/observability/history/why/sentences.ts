@@ -1,5 +1,6 @@
 // Turns one record of the history into a sentence in the past tense.
 
+import { flooderActor } from '../../../kubernetes/names/index.js'
 import { missedRemoval } from './causes.js'
 import type { Fault } from './fault-spans.js'
 import { type Change, type History, isWrite } from './history.js'
@@ -12,6 +13,7 @@ export function authorOf(change: Change): string {
   if (!isWrite(change)) return describeActor(change.address)
   const { from, user, program } = change.entry
   if (from === undefined) return `${program === 'unknown' ? 'A client' : program} (user ${user})`
+  if (from === flooderActor) return 'The flood'
   return machineOf(from) === 'root' ? 'You' : describeActor(from)
 }
 

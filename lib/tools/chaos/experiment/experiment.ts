@@ -153,6 +153,9 @@ export type Counted =
   | { readonly type: 'objects'; readonly condition: ExperimentCondition }
   | { readonly type: 'writes'; readonly selection: ObjectSelection }
   | { readonly type: 'failedCalls'; readonly probe: string }
+  | { readonly type: 'flood'; readonly id: string; readonly of: (typeof floodCounts)[number] }
+
+export const floodCounts = ['sent', 'succeeded', 'rejected', 'timedOut', 'failed', 'retries'] as const
 
 export interface Measure {
   readonly name: string

@@ -7,6 +7,7 @@ import {
   type Counted,
   type Experiment,
   flattenSteps,
+  floodCounts,
   type Measure,
   measuresMax
 } from './experiment.js'
@@ -30,9 +31,18 @@ function readCountedFields(fields: ConfigReader): Counted {
   if (fields.has('writes')) return { type: 'writes', selection: readSelection(fields, 'writes') }
   if (fields.has('failedCalls'))
     return { type: 'failedCalls', probe: readRequiredText(fields, 'failedCalls', 'the name of a probe') }
+  if (fields.has('flood')) return readFloodCount(fields)
   const condition = readCondition(fields)
   if (isBounded(condition.count)) fields.fault('', 'takes no bounds: to check a number, use `expect`')
   return { type: 'objects', condition }
+}
+
+function readFloodCount(fields: ConfigReader): Counted {
+  const id = readRequiredText(fields, 'flood', 'the id of a flood')
+  const text = fields.text('of')
+  const of = floodCounts.find(name => name === text)
+  if (of === undefined) fields.fault('of', `must be one of ${floodCounts.join(', ')}`)
+  return { type: 'flood', id, of: of ?? 'sent' }
 }
 
 /** Reports the measures that have no start, or that name a step or a probe which the experiment lacks. */
@@ -47,6 +57,8 @@ export function validateMeasures(fields: ConfigReader, { steps: groups, probes }
     if (names.size === measuresMax + 1)
       fields.fault(step.path, `an experiment can have at most ${measuresMax} measures`)
     validateStart(fields, step, steps.slice(0, index + 1))
+    if (step.verb === 'count' && step.counted.type === 'flood')
+      validateFlood(fields, step, step.counted.id, steps.slice(0, index))
     if (step.verb !== 'count' || step.counted.type !== 'failedCalls') continue
     const probeNames = probes.map(probe => probe.name)
     if (!probeNames.includes(step.counted.probe))
@@ -55,6 +67,13 @@ export function validateMeasures(fields: ConfigReader, { steps: groups, probes }
         `names no probe; the probes are: ${probeNames.join(', ') || 'none'}`
       )
   }
+}
+
+function validateFlood(fields: ConfigReader, step: ActionStep, id: string, earlierSteps: readonly ActionStep[]): void {
+  if (!earlierSteps.some(other => other.verb === 'fault' && other.fault.action === 'flood' && other.fault.id === id))
+    fields.fault(`${step.path}.count.flood`, 'must be the `id` of an earlier flood')
+  if (step.measure?.since !== undefined)
+    fields.fault(`${step.path}.since`, "does not apply, because a flood's requests are counted from its start")
 }
 
 function validateStart(fields: ConfigReader, step: ActionStep, stepsSoFar: readonly ActionStep[]): void {

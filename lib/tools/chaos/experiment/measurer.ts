@@ -4,7 +4,7 @@
 
 import { formatDuration } from '../../../runtime/std/index.js'
 import { type RunClock, toExactClusterMs } from '../probe/index.js'
-import { type ExperimentHost, ExperimentRunError, type Task } from './cluster-interface.js'
+import { awaitResult, type ExperimentHost, ExperimentRunError, type Task } from './cluster-interface.js'
 import type { ConditionObserver } from './condition-observer.js'
 import { ConditionTracker, keepWatching } from './condition-tracker.js'
 import { type ConditionResult, countPassing, type ObjectSelection } from './expected-condition.js'
@@ -126,6 +126,11 @@ export class Measurer {
     if (counted.type === 'writes') return countFrom(this.#writeTimesMs.get(counted), writesMax)
     if (counted.type === 'failedCalls')
       return countFrom(this.#probers.find(({ probe }) => probe.name === counted.probe)?.failureTimesMs, failedCallsMax)
+    if (counted.type === 'flood') {
+      const { faults, ended } = yield* awaitResult(this.#host.faults())
+      const record = [...ended, ...faults].findLast(({ id }) => id === counted.id)
+      return record?.flood?.[counted.of] ?? `the flood ${counted.id} has not run`
+    }
     const items = yield* this.#observer.select(counted.condition)
     return typeof items === 'string' ? items : countPassing(counted.condition, items)
   }

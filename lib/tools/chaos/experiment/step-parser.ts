@@ -314,6 +314,7 @@ function readNonEmptyText(fields: ConfigReader, key: string): string {
 
 function formatCounted(counted: Counted): string {
   if (counted.type === 'writes') return `the writes of ${formatObjectSelection(counted.selection)}`
+  if (counted.type === 'flood') return `the requests of ${counted.id}: ${counted.of}`
   return counted.type === 'objects'
     ? counted.condition.text.replace(/ exists$/, '')
     : `the failed calls of ${counted.probe}`
