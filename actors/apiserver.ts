@@ -60,7 +60,7 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
   name: 'apiserver',
   guarded: true,
   mailboxMax: 65_536,
-  backgroundTimers: ['failures'],
+  backgroundTimers: ['borrowing', 'failures', 'overload'],
   ports: [httpPort, processPort, resourcesPort, socketsPort, cryptoPort, namedFilesPort, localGrpcPort, controlPort],
   init(ctx, args) {
     // By default, tokens are signed with the key of the serving certificate.
@@ -119,6 +119,8 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
     },
     join: (ctx, { server }, id) => server.components.joins.join(id, () => ctx.defer()),
 
+    cpuUsed: (ctx, { server }, { cores }) => server.components.work?.cpu.handleReport(ctx.from, cores),
+
     // Control and inspection, by the supervisor, the main thread and the dashboard.
     *revise(_ctx, { server }, { nameServer, hasNodes = true }) {
       return (yield* server.bootstrapForNodes({ nameServer, hasNodes })) ? {} : reject('unavailable', 'it is starting')
@@ -131,7 +133,7 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
     },
     withdraw: (_ctx, { server }) => server.withdraw(),
     watches: (_ctx, { server }) => ({
-      revision: server.components.storage.cache.revision,
+      revision: server.broadcast.sender.sentRevision ?? server.components.storage.cache.revision,
       watches: server.broadcast.watchRequests()
     }),
     *open(_ctx, { server: { recorder } }) {
@@ -154,6 +156,8 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
   },
   timers: {
     bookmarks: (_ctx, { server }) => server.sendBookmarks(),
+    borrowing: (_ctx, { server }) => server.components.flowControl.borrowPeriodically(),
+    overload: (_ctx, { server }) => server.components.work?.overload.publish(),
     failures: (_ctx, { server }) => server.components.failingRequests.publish(),
     expiry(ctx, { server }) {
       ctx.timer('expiry', 'cluster', expireEveryMs)

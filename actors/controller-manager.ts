@@ -14,18 +14,24 @@ import { cryptoPort } from '../lib/io/crypto/index.js'
 import type { CandidateProtocol } from '../lib/kubernetes/client/index.js'
 import {
   type ControllerManagerConfig,
+  type CpuOwnerProtocol,
   LeaderElectedControllers,
   selectControllers
 } from '../lib/kubernetes/controllers/index.js'
-import type { Actor } from '../lib/runtime/actor/index.js'
+import type { Actor, CpuProtocol } from '../lib/runtime/actor/index.js'
 import { controller } from './controller.js'
 import type { GracefullyStoppable, NestedSupervisor } from './supervisor.js'
 
 /**
- * These messages serve fault injection and other candidates. All other work reaches the controller manager through the
- * Kubernetes API.
+ * These messages serve fault injection, other candidates and the sharing of cores. All other work reaches the
+ * controller manager through the Kubernetes API.
  */
-export interface ControllerManagerProtocol extends CandidateProtocol, NestedSupervisor, GracefullyStoppable {
+export interface ControllerManagerProtocol
+  extends CandidateProtocol,
+    CpuProtocol,
+    CpuOwnerProtocol,
+    NestedSupervisor,
+    GracefullyStoppable {
   /** Returns the addresses of all enabled controllers, whether or not they are running. */
   controllers(): readonly string[]
   /** Starts a controller at once, so that a fault can target it. Does nothing unless this manager is the leader. */
@@ -55,6 +61,10 @@ export const controllerManagerOf = (
     return controllers
   },
   on: {
+    cpuUsed: (ctx, { cpu }, { cores }) => cpu?.handleReport(ctx.from, cores),
+    *spend(_ctx, { cpu }, { workMs }) {
+      if (cpu !== undefined) yield* cpu.spend(workMs)
+    },
     controllers: (_ctx, controllers) => controllers.addresses(),
     identity: (_ctx, controllers) => controllers.identity,
     need: (_ctx, controllers, { address }) => controllers.startIfLeading(address),

@@ -28,13 +28,15 @@ import {
   type SchedulingTimer,
   type UserPlugin
 } from '../lib/kubernetes/scheduler/index.js'
-import type { Actor } from '../lib/runtime/actor/index.js'
+import { type Actor, Cpu, type CpuOptions, type CpuProtocol } from '../lib/runtime/actor/index.js'
 import { assert } from '../lib/runtime/std/index.js'
 import type { GracefullyStoppable } from './supervisor.js'
 
 export interface SchedulerArgs extends CandidateStart {
   readonly apiservers: readonly ApiRef[]
   readonly gates?: GateConfig
+  /** Without this, work has no price. */
+  readonly cpu?: CpuOptions | undefined
   readonly client?: Partial<ClientTiming> | undefined
   /** A valid KubeSchedulerConfiguration as plain data. The default has one profile with all plugins. */
   readonly configuration?: unknown
@@ -44,7 +46,7 @@ export interface SchedulerArgs extends CandidateStart {
   readonly election?: ElectionSettings
 }
 
-export interface SchedulerProtocol extends CandidateProtocol, GracefullyStoppable {
+export interface SchedulerProtocol extends CandidateProtocol, CpuProtocol, GracefullyStoppable {
   /** Returns the number of pending pods in each section of the scheduling queue. */
   queued(): Readonly<Record<string, number>>
 }
@@ -55,6 +57,7 @@ interface SchedulerState {
   readonly loop: SchedulingLoop
   readonly elector: LeaderElector
   readonly informers: SchedulerInformers
+  readonly cpu?: Cpu | undefined
 }
 
 const rateLimitDefault = { qps: 50, burst: 100 }
@@ -68,10 +71,12 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
     const startsFromCache = !gatesOf(args.gates).has('WatchListClient')
     // A configured burst has no effect without a rate, so it brings back the one that the arguments may lift.
     const configuredLimit = { ...(settings.rateLimit.burst !== undefined && rateLimitDefault), ...settings.rateLimit }
+    const cpu = args.cpu && new Cpu(ctx, args.cpu)
     const client = new ApiClient(ctx, {
       apiservers: args.apiservers,
       fieldManager: 'kube-scheduler',
       startsFromCache,
+      spend: cpu && (workMs => cpu.spend(workMs)),
       timing: { ...rateLimitDefault, ...args.client, ...configuredLimit },
       throttling: { requests: new Holds(ctx, 'scheduler', 'requests') }
     })
@@ -86,6 +91,7 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
       ctx,
       client,
       core,
+      cpu,
       extenders,
       schedulerNames: profiles.map(profile => profile.schedulerName)
     })
@@ -113,9 +119,10 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
     const informers = new SchedulerInformers(ctx, client, core)
     ctx.show({ leader: false, holder: '' })
     elector.start()
-    return { core, loop, elector, informers }
+    return { core, loop, elector, informers, cpu }
   },
   on: {
+    cpuUsed: (ctx, { cpu }, { cores }) => cpu?.handleReport(ctx.from, cores),
     queued: (_ctx, { core }) => core.queue.counts(),
     identity: (_ctx, { elector }) => elector.identity,
     sigterm: (ctx, { elector }) => elector.resign(() => ctx.stop('it was stopped'))

@@ -5,7 +5,8 @@
 
 import { cryptoPort } from '../lib/io/crypto/index.js'
 import { disk } from '../lib/io/disk/index.js'
-import { type Actor, type Flow, reject } from '../lib/runtime/actor/index.js'
+import { StoreWork } from '../lib/kubernetes/costs/index.js'
+import { type Actor, type CpuOptions, type Flow, reject } from '../lib/runtime/actor/index.js'
 import {
   createMember,
   describeRaft,
@@ -27,11 +28,15 @@ import {
 } from '../lib/store/member/index.js'
 import type { CommittedPosition } from '../lib/store/raft/index.js'
 
-export type StoreArgs = MemberConfig
+export interface StoreArgs extends MemberConfig {
+  /** Without this, work has no price. */
+  readonly cpu?: CpuOptions | undefined
+}
 
 interface StoreState {
   readonly config: MemberConfig
   readonly peers: PeerMonitor
+  readonly work: StoreWork | undefined
   /** The member's components. This is undefined during recovery, and after the member was removed. */
   member: Member | undefined
   /** Whether recovery found the log or the snapshot damaged, so that the member had to rejoin. */
@@ -50,6 +55,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
     const state: StoreState = {
       config,
       peers: new PeerMonitor(),
+      work: config.cpu && new StoreWork(ctx, config.cpu),
       member: undefined,
       hasLostData: false,
       compactAtRealMs: 0
@@ -61,9 +67,12 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
 
   on: guardHandlers<StoreState>(state => state.member?.access, {
     // Keys and watches
-    range: (ctx, { member }, query) => member?.keyValues.range(ctx, query) ?? recovering(),
-    revision: (ctx, { member }) => member?.keyValues.revision(ctx) ?? recovering(),
-    txn: (ctx, { member }, request) => member?.keyValues.txn(ctx, request) ?? recovering(),
+    range: (ctx, { member, work }, query) =>
+      work?.delay(ctx, 'range', query) ?? member?.keyValues.range(ctx, query) ?? recovering(),
+    revision: (ctx, { member, work }, request) =>
+      work?.delay(ctx, 'revision', request, request?.sparedReadsMs) ?? member?.keyValues.revision(ctx) ?? recovering(),
+    txn: (ctx, { member, work }, request) =>
+      work?.delay(ctx, 'txn', request, request.sparedReadsMs) ?? member?.keyValues.txn(ctx, request) ?? recovering(),
     compact: (ctx, { member }, request) => member?.keyValues.compact(ctx, request) ?? recovering(),
     propose: (ctx, { member }, proposal) => member?.writes.submitForwarded(ctx, proposal) ?? notLeader(),
     watch: (ctx, { member }, request) => member?.watches.open(ctx, request) ?? recovering(),
@@ -137,6 +146,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
     roomFound: (ctx, { member }, { isFull }) => member?.fullDisks.recordReport(ctx, ctx.from, isFull),
 
     // Maintenance
+    cpuUsed: (ctx, { work }, { cores }) => work?.cpu.handleReport(ctx.from, cores),
     alarms: (ctx, { member }, request) => member?.alarms.handle(ctx, request) ?? recovering(),
     listAlarms: (ctx, { member }, filter) => member?.alarms.listAsLeader(ctx, filter) ?? notLeader(),
     hash: (_ctx, { member }, { revision }) => member?.corruptionChecker.hash(revision) ?? recovering(),
@@ -231,7 +241,7 @@ function* start(ctx: MemberContext, state: StoreState): Flow<void> {
     ctx.log('removed', { toldBy: 'its past, or the others' })
     return leave(ctx, state)
   }
-  const member = createMember(config, recovered, peers, ctx)
+  const member = createMember(config, recovered, peers, ctx, state.work)
   const { raft, stateMachine, firstElection } = member
   state.member = member
   peers.monitorAll(ctx, raft.membership)

@@ -4,6 +4,7 @@ import { type Command, Option } from 'commander'
 import { isInnerProcess } from '../../../lib/hosts/threads/namespaces/index.js'
 import { type ManagerFlag, managerFlags } from '../../../lib/kubernetes/manager-flags/index.js'
 import {
+  cpusRange,
   electionTimeoutRangeMs,
   heartbeatIntervalRangeMs,
   leaderElectionRangeMs,
@@ -196,6 +197,11 @@ function addComponentOptions(up: Command): void {
       '--leader-elect-renew-deadline <duration>',
       'how long their leader tries to renew its Lease before it exits; default: 10s',
       durationParser(leaderElectionRangeMs.max, leaderElectionRangeMs.min)
+    )
+    .option(
+      '--cpus <cores>',
+      'give each control plane machine this many simulated cores, on which work takes as long as in Kubernetes',
+      decimalParser(cpusRange.min, cpusRange.max)
     )
     .option(
       '--node-grace <duration>',

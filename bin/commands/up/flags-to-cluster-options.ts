@@ -50,6 +50,7 @@ export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions, Give
   readonly seed?: number
   readonly timeScale: number
   readonly detach?: boolean
+  readonly cpus?: number
   readonly nodeGrace?: number
   readonly leaderElectLeaseDuration?: number
   readonly leaderElectRenewDeadline?: number
@@ -183,6 +184,7 @@ const basicOptionsOf = (options: UpOptions): ClusterOptions => ({
     ? {}
     : { manifestUrl: options.manifestUrl, manifestUrlHeaders: options.manifestUrlHeader ?? [] }),
   ...(options.kubeletRootDir === undefined ? {} : { kubeletRoot: path.resolve(options.kubeletRootDir) }),
+  ...(options.cpus === undefined ? {} : { cpus: options.cpus }),
   ...(options.nodeGrace === undefined ? {} : { nodeGraceMs: options.nodeGrace }),
   ...(options.leaderElectLeaseDuration === undefined
     ? {}

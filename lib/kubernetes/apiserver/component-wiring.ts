@@ -21,6 +21,7 @@ import { PodRelations } from './authorization/node/pod-relations.js'
 import { RoleIndex } from './authorization/rbac/role-index.js'
 import type { BootstrapContext } from './bootstrap/bootstrap.js'
 import type { ServerContext } from './context/actor-protocol.js'
+import { createServerWork } from './cpu/server-work.js'
 import { CrdRegistry } from './crd/crd-registry.js'
 import type { NonResourceContext } from './discovery/non-resource-paths.js'
 import { FailingRequests } from './filters/failing-requests.js'
@@ -39,6 +40,7 @@ import type { CacheReader, Storage } from './storage/storage-dependencies.js'
 import { StoreClient } from './storage/store-client.js'
 import { WatchCache } from './storage/watch-cache/watch-cache.js'
 import type { SubresourceRegistry } from './subresources/handlers.js'
+import { WatchBroadcaster } from './verbs/watch-broadcaster.js'
 import { enabledVirtualResources, type VirtualContext } from './virtual/virtual-resources.js'
 
 export type ApiServerComponents = ReturnType<typeof createComponents>
@@ -62,7 +64,9 @@ export function createComponents(ctx: ServerContext, options: ServerOptions) {
   const auth = createAuth(reader, options)
   const { authentication, authorization } = auth
   const audit = settings.audit && new AuditLog(ctx, settings.audit)
-  const flowControl = new FlowControl(reader)
+  const work = options.cpu && createServerWork(ctx, storage.store, options.cpu)
+  const broadcast = new WatchBroadcaster(ctx, work)
+  const flowControl = new FlowControl(reader, broadcast)
 
   const keyedQueue = new KeyedQueue(ctx)
   const joins = new ParallelFlows(ctx, later => ctx.reply(later, undefined))
@@ -119,6 +123,8 @@ export function createComponents(ctx: ServerContext, options: ServerOptions) {
   const filterDependencies = {
     ...auth,
     audit,
+    work,
+    broadcast,
     flowControl,
     metrics,
     failingRequests,

@@ -1,7 +1,7 @@
 // Defines all options of an apiserver. No subfolder imports them, because `component-wiring.ts` passes each component
 // only what it needs.
 
-import type { Ref } from '../../runtime/actor/index.js'
+import type { CpuOptions, Ref } from '../../runtime/actor/index.js'
 import type { StoreRef } from '../../store/storage/index.js'
 import type { Gates } from '../feature-gates/index.js'
 import type { Kind } from '../kinds/index.js'
@@ -22,6 +22,8 @@ export interface ServerOptions {
   readonly stores: readonly StoreRef[]
   /** Returns the current members of the store, or none if they are unknown. */
   readonly findStores?: FindStores | undefined
+  /** Without this, work has no price. */
+  readonly cpu?: CpuOptions | undefined
   readonly storeTiming?: Partial<StoreClientTiming>
   /** Set if servers in other processes, with other clocks, may use the same store. */
   readonly isShared?: boolean | undefined

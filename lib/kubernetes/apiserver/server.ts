@@ -53,7 +53,7 @@ import { CacheReflector } from './storage/watch-cache/reflector.js'
 import { ConvertedWatches } from './verbs/converted-watches.js'
 import { OpenWatches } from './verbs/end-or-divert-watch.js'
 import { patchTypes } from './verbs/patch.js'
-import { WatchBroadcaster, type WatchOutput } from './verbs/watch-broadcaster.js'
+import type { WatchBroadcaster, WatchOutput } from './verbs/watch-broadcaster.js'
 
 /** This matches the default of upstream's --request-timeout. */
 const requestTimeoutMs = 60_000
@@ -75,7 +75,7 @@ const advertisedBy = ({ endpoint, advertised = endpoint.address }: BootstrapEnvi
 export class ApiServer {
   readonly components: ApiServerComponents
   readonly reflector: CacheReflector
-  readonly broadcast = new WatchBroadcaster()
+  readonly broadcast: WatchBroadcaster
   readonly recorder: RequestRecorder | undefined
   readonly #ctx: ServerContext
   readonly #activeRequests = new Map<number, FlowHandle>()
@@ -96,6 +96,7 @@ export class ApiServer {
     this.#ctx = ctx
     this.#replicas = options.isShared ? undefined : options.replicas
     this.components = createComponents(ctx, options)
+    this.broadcast = this.components.broadcast
     const { catalogue, cache, store } = this.components.storage
     catalogue.subscribe(({ removed }) => this.#endWatchesOf(removed))
     this.#defaults = new DefaultObjects(this.components.bootstrap, this.#send)
@@ -145,11 +146,10 @@ export class ApiServer {
       onStoreLost: () => this.dropWatches()
     })
     this.recorder = options.history === undefined ? undefined : new RequestRecorder(ctx, this.#loaded, options.history)
-    const { reflector, broadcast, recorder } = this
+    const { reflector, recorder } = this
     this.#chain = new FilterChain({
       ...this.components,
       reflector,
-      broadcast,
       recorder,
       watches: this.#watches,
       loaded: this.#loaded
@@ -161,6 +161,7 @@ export class ApiServer {
     this.components.storage.transformer.start(() => this.reflector.requestReload())
     watchSettingsFiles(this.components.storage, this.components.authenticator, this.components.settings)
     this.#ctx.timer('bookmarks', 'monotonic', bookmarkEveryMs)
+    this.components.flowControl.start()
   }
 
   *#loadCache(warmUpMs: number): Flow<void> {
@@ -323,10 +324,13 @@ export class ApiServer {
     const incoming = requestFromMessage(from, request, Math.min(requestTimeoutMs, remainingMs))
     shutdown.openMessages++
     try {
-      const response = yield* this.#chain.serve(new Exchange({ by, from }, incoming))
+      const exchange = new Exchange({ by, from }, incoming)
+      const response = yield* this.#chain.serve(exchange)
       if (response === undefined) return failIndefinitely('down', 'connection reset by peer')
       const { status, body } = response.reply
       if (incoming.discardsBody && status < 300) return { status, body: emptyBody }
+      const informerWorkMs = exchange.work?.informerWorkMs ?? 0
+      if (informerWorkMs > 0 && status === 200) return { status, body, informerWorkMs }
       const causes = this.#ctx.keepsHistory ? causesOfRejection(response) : undefined
       return causes === undefined ? { status, body } : { status, body, causes }
     } finally {

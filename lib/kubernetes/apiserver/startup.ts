@@ -63,16 +63,23 @@ export function* runApiServerStartup(
 ): Flow<void> {
   let facts: ActorFacts = { ready: false }
   let failureFacts: ActorFacts = {}
+  let overloadFacts: ActorFacts = {}
   let webhookFacts: ActorFacts = {}
   const publish = (newFacts: ActorFacts): void => {
     facts = { ...facts, ...newFacts }
     // A server that is shutting down has published that it is not ready.
-    if (!server.components.shutdown.hasBegun) ctx.show({ ...facts, ...webhookFacts, ...failureFacts })
+    if (!server.components.shutdown.hasBegun) ctx.show({ ...facts, ...webhookFacts, ...failureFacts, ...overloadFacts })
   }
   server.components.failingRequests.onChange = newFacts => {
     failureFacts = newFacts
     publish({})
   }
+  const { work } = server.components
+  if (work !== undefined)
+    work.overload.onChange = newFacts => {
+      overloadFacts = newFacts
+      publish({})
+    }
   server.components.pluginContext.webhookRejections.onChange = newFacts => {
     webhookFacts = newFacts
     publish({})

@@ -41,6 +41,8 @@ export interface ApiConnectionOptions {
    */
   readonly failsOver?: boolean
   readonly attemptTimeoutMs?: number
+  /** Waits until the cores of the client's machine have done this much work. */
+  readonly spend?: ((workMs: number) => Flow<unknown>) | undefined
   readonly timing?: Partial<ConnectionTiming> | undefined
 }
 
@@ -128,7 +130,7 @@ export class ApiConnection {
     timeoutMs: number | undefined,
     decode: (response: ApiResponse) => ApiResult<V>
   ): Flow<ApiResult<V>> {
-    const { attemptTimeoutMs = attemptTimeoutMsDefault, failsOver } = this.#options
+    const { attemptTimeoutMs = attemptTimeoutMsDefault, failsOver, spend } = this.#options
     const startedMs = this.#ctx.nowMs
     const deadlineMs = startedMs + (timeoutMs ?? Number.POSITIVE_INFINITY)
     const failedServers = new Set<ApiRef>()
@@ -139,6 +141,8 @@ export class ApiConnection {
       const outcome = this.#isBalancerDown ? failure(noServer) : yield* connection.ask(attemptMs, 'request', request)
       const result = outcome.ok ? decode(outcome.value) : failed(failureToApiError(outcome.error))
       this.#observe(connection.peer, result)
+      const workMs = outcome.ok ? outcome.value.informerWorkMs : undefined
+      if (workMs !== undefined && spend !== undefined) yield* spend(workMs)
       if (result.ok) return result
       const { error } = result
       failedServers.add(connection.peer)

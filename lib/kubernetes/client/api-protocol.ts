@@ -48,4 +48,6 @@ export interface ApiResponse {
   readonly body: Uint8Array
   /** What made the server reject the request, such as a fault or a policy. */
   readonly causes?: readonly Cause[]
+  /** The work that upstream's informer has with this list, if work has a price. */
+  readonly informerWorkMs?: number
 }

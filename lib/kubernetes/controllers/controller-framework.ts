@@ -15,6 +15,7 @@
 
 import {
   type Attribution,
+  ask,
   because,
   type Clock,
   type Context,
@@ -161,6 +162,9 @@ export const usualRetriesMax = 15
 
 type ControllerContext = ClientContext & Pick<Context<JoinProtocol>, 'port' | 'show'>
 
+/** A controller goes on after this time if its manager does not reply. */
+const spendTimeoutMs = 60_000
+
 export class ControllerScope {
   readonly ctx: ControllerContext
   readonly client: ApiClient
@@ -196,13 +200,15 @@ export class ControllerScope {
     this.#throttledWork = new ThrottledWork(ctx, holder)
     this.joins = new ParallelFlows(ctx, reply)
     this.#writes = new WriteTracker(ctx)
+    const { cpuOwner } = options
     // The controller manager turns WatchListClient on in every release, so its first lists are of the latest state.
     this.client = new ApiClient(ctx, {
       apiservers,
       fieldManager,
       writes: this.#writes,
       timing: { ...options.client, qps: options.kubeApiQps, burst: options.kubeApiBurst },
-      throttling: this.#throttledWork
+      throttling: this.#throttledWork,
+      spend: cpuOwner && (workMs => ask(cpuOwner, spendTimeoutMs, 'spend', { workMs }))
     })
     this.#informerClient = this.client.withOwnRateLimit(noRateLimit)
     this.discoveryClient = this.#informerClient

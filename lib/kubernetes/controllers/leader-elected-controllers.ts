@@ -4,6 +4,7 @@
 // process, the manager stops if it loses the Lease, and its supervisor restarts it.
 
 import type { Context, Delay } from '../../runtime/actor/index.js'
+import { Cpu, type CpuOptions, type Ref } from '../../runtime/actor/index.js'
 import { ApiClient, type ApiRef, type ElectionTiming, LeaderElector } from '../client/index.js'
 import { type CandidateStart, candidateOf, isHeldByOtherMember } from '../names/index.js'
 import type { ControllerDefinition } from './controller-framework.js'
@@ -11,9 +12,11 @@ import { ControllerSupervisor } from './controller-supervisor.js'
 import type { ControllerSelection } from './controllers-flag.js'
 import { type EnabledControllers, findEnabledControllers } from './enabled-controllers.js'
 import { LazyControllerStarter } from './lazy-start.js'
-import type { ControllerOptions } from './options.js'
+import type { ControllerOptions, CpuOwnerProtocol } from './options.js'
 
 export interface ControllerManagerConfig extends CandidateStart {
+  /** Without this, work has no price. */
+  readonly cpu?: CpuOptions | undefined
   readonly apiservers: readonly ApiRef[]
   readonly options?: Partial<ControllerOptions>
   /** If set, each controller runs in its own thread, which is named after the controller's address. */
@@ -30,6 +33,8 @@ type SpawnController = (
 ) => void
 
 export class LeaderElectedControllers {
+  /** The manager and all its controllers are one component, as they are one process upstream. */
+  readonly cpu: Cpu | undefined
   readonly #ctx: Context<unknown>
   readonly #selection: ControllerSelection
   readonly #enabled: EnabledControllers
@@ -48,10 +53,14 @@ export class LeaderElectedControllers {
     selection: ControllerSelection,
     spawn: SpawnController
   ) {
+    const cpu = config.cpu && new Cpu(ctx, config.cpu)
+    const cpuOwner = cpu && (ctx.self as string as Ref<CpuOwnerProtocol>)
+    this.cpu = cpu
     const client = new ApiClient(ctx, {
       apiservers: config.apiservers,
       fieldManager: 'kube-controller-manager',
-      timing: config.options?.client
+      timing: config.options?.client,
+      spend: cpu && (workMs => cpu.spend(workMs))
     })
     const enabled = findEnabledControllers(selection.ok ? selection.selected : [], config.options)
     this.#ctx = ctx
@@ -61,7 +70,12 @@ export class LeaderElectedControllers {
     this.#supervisor = new ControllerSupervisor(ctx, config.keptDown ?? [], {
       mayRun: definition => this.#mayRun(definition),
       spawn: (address, definition) => {
-        const options = { ...config.options, leadingSinceMs: this.#leadingSinceMs, isFailover: this.#isFailover }
+        const options = {
+          ...config.options,
+          cpuOwner,
+          leadingSinceMs: this.#leadingSinceMs,
+          isFailover: this.#isFailover
+        }
         spawn(
           address,
           { name: definition.name, options },

@@ -15,8 +15,15 @@ export interface ControllerNetworkProtocol {
   route(table: RouteTable): ReturnType<RouterProtocol['route']>
 }
 
+export interface CpuOwnerProtocol {
+  /** Replies when the cores have done this much work. */
+  spend(work: { readonly workMs: number }): void
+}
+
 export interface ControllerOptions extends ManagerFlagValues {
   readonly gates?: GateConfig
+  /** The manager whose share of the cores the controller uses, if work has a price. */
+  readonly cpuOwner?: Ref<CpuOwnerProtocol> | undefined
   readonly nodeMonitorPeriodMs: number
   readonly nodeMonitorGracePeriodMs: number
   readonly nodeStartupGracePeriodMs: number

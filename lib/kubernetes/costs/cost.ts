@@ -1,6 +1,6 @@
 // Defines the kinds of work that have a price, and computes a cost from a price and a size.
 
-type Encoding = 'Json' | 'Protobuf'
+export type Encoding = 'Json' | 'Protobuf'
 
 export type PricedWork =
   // The API server's work for one request, including its authentication and its response.

@@ -3,6 +3,7 @@
 // them.
 
 import type { ActorFacts } from '../../runtime/actor/index.js'
+import { formatDuration } from '../../runtime/std/index.js'
 import type { Problem } from './cluster-status.js'
 import type { ComponentState } from './component-problems.js'
 
@@ -10,7 +11,12 @@ export function requestProblems(components: readonly ComponentState[]): Problem[
   const servers = components
     .filter(({ actor, state }) => actor === 'apiserver' && state === 'running')
     .map(({ facts }) => facts)
-  return [...webhookProblems(servers), ...throttlingProblems(servers), ...serverErrorProblems(servers)]
+  return [
+    ...webhookProblems(servers),
+    ...overloadProblems(servers),
+    ...throttlingProblems(servers),
+    ...serverErrorProblems(servers)
+  ]
 }
 
 /** Only one webhook is reported, although the API servers may describe several. */
@@ -27,6 +33,14 @@ function webhookProblems(servers: readonly ActorFacts[]): Problem[] {
       detail: String(worst.webhookError)
     }
   ]
+}
+
+function overloadProblems(servers: readonly ActorFacts[]): Problem[] {
+  const [worst] = reportsWith(servers, 'coreWaitMs')
+  if (worst === undefined) return []
+  const text = 'the API is overloaded: send less, limit the client with a FlowSchema, or raise --cpus'
+  const detail = `A request waited ${formatDuration(Number(worst.coreWaitMs))} for a core, and ${worst.coreWork}.`
+  return [{ kind: 'requests', subject: 'overload', level: 'bad', text, detail }]
 }
 
 function throttlingProblems(servers: readonly ActorFacts[]): Problem[] {

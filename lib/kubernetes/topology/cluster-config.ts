@@ -20,6 +20,8 @@ export interface ClusterConfig extends GivenManagerFlags {
    * The zones of a simulated cloud, over which the nodes are spread in order. If the list is empty, there is no cloud.
    */
   readonly zones: readonly string[]
+  /** The cores of each control plane machine. cpus.ts resolves its default. */
+  readonly cpus?: number | undefined
   readonly stores: number
   /** A real etcd that replaces the built-in store. */
   readonly etcd: EtcdStorageArgs | undefined
@@ -129,6 +131,7 @@ export const defaultClusterConfig: ClusterConfig = {
   nodes: 3,
   nodeCapacity: undefined,
   zones: [],
+  cpus: undefined,
   stores: 3,
   etcd: undefined,
   apiservers: 1,

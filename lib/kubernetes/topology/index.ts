@@ -2,6 +2,7 @@
 // side effects.
 
 export { type ClusterConfig, defaultClusterConfig } from './cluster-config.js'
+export { cpusRange } from './cpus.js'
 export { leaderElectionError, leaderElectionRangeMs } from './leader-election.js'
 export {
   isMonitoredActor,

@@ -27,6 +27,7 @@ import {
   standInRange
 } from '../network/index.js'
 import type { ClusterConfig } from './cluster-config.js'
+import { withCpus } from './cpus.js'
 import { dnsArgs, dnsStartMode, hasDns, nameServerOf } from './dns.js'
 import { leaderElectionTimingOf } from './leader-election.js'
 import { withMetrics } from './metrics-ports.js'
@@ -116,7 +117,9 @@ export function buildTopology(config: ClusterConfig, environment: ClusterEnviron
   const machines: MachineSpec[] = [
     ...upTo(controlMachineCount).map(index => ({
       name: controlMachineName(index, environment.member),
-      children: controlPlaneActors(config, environment, index).map(child => withMetrics(config, environment, child))
+      children: withCpus(config, environment, controlPlaneActors(config, environment, index)).map(child =>
+        withMetrics(config, environment, child)
+      )
     })),
     ...nodeIndexes(config, environment.nodeChanges).map(index => ({
       name: workerMachineName(index, environment.member),

@@ -41,6 +41,7 @@ export {
 } from './advance-planner.js'
 export { because, mergeAttributions, unattributed } from './attribution.js'
 export { Connection, connectionLost, type Keepalive } from './connection.js'
+export { Cpu, type CpuOptions, type CpuProtocol, CpuTask, unnoticedWorkMs } from './cpu.js'
 export {
   corruptByte,
   type DiskCondition,

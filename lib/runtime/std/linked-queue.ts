@@ -13,6 +13,10 @@ export class LinkedQueue<M extends LinkedQueueNode<M>> {
     return this.#first === undefined
   }
 
+  get first(): M | undefined {
+    return this.#first
+  }
+
   some(predicate: (node: M) => boolean): boolean {
     for (let node = this.#first; node !== undefined; node = node.next) if (predicate(node)) return true
     return false
@@ -28,6 +32,14 @@ export class LinkedQueue<M extends LinkedQueueNode<M>> {
     if (this.#last === undefined) this.#first = node
     else this.#last.next = node
     this.#last = node
+  }
+
+  shift(): M | undefined {
+    const first = this.#first
+    if (first === undefined) return undefined
+    this.#first = unlink(first)
+    if (this.#first === undefined) this.#last = undefined
+    return first
   }
 
   /**

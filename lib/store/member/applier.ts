@@ -12,6 +12,7 @@ import type { ConfigChanges } from './membership/config-changes.js'
 import type { SnapshotReceiver } from './snapshots/receiver.js'
 import type { Snapshotter } from './snapshots/snapshotter.js'
 import type { StateMachine } from './state-machine.js'
+import type { WorkObserver } from './work-observer.js'
 
 interface Dependencies {
   readonly stateMachine: StateMachine
@@ -22,6 +23,7 @@ interface Dependencies {
   readonly watches: Pick<Watches, 'handleSnapshotInstalled'>
   readonly snapshotter: Pick<Snapshotter, 'countAppliedBytes' | 'recordSnapshot'>
   readonly snapshotReceiver: Pick<SnapshotReceiver, 'receivedState'>
+  readonly work: WorkObserver | undefined
 }
 
 export class Applier {
@@ -33,9 +35,10 @@ export class Applier {
 
   /** Applies one committed entry. `onResult` is called after each of its commands, before the next one is applied. */
   applyEntry(ctx: MemberContext, entry: Entry, onResult: ResultListener): void {
-    const { stateMachine, configChanges, lessor, quota, tokens, snapshotter } = this.#deps
+    const { stateMachine, configChanges, lessor, quota, tokens, snapshotter, work } = this.#deps
     lessor.promoteIfLeader(ctx, entry.term)
-    stateMachine.apply(entry, (proposerId, commandId, result) => {
+    stateMachine.apply(entry, (proposerId, commandId, result, command) => {
+      work?.applied(command)
       lessor.handleApplied(ctx, result)
       if (result.type === 'alarm') quota.handleAlarmApplied()
       else if (result.type === 'auth') tokens.handleApplied(result.change, entry.index, ctx.realMs)

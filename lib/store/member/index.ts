@@ -27,3 +27,4 @@ export {
   type SnapshotHeader,
   SnapshotReader
 } from './snapshots/file-format.js'
+export type { WorkObserver } from './work-observer.js'

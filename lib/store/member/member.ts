@@ -40,6 +40,7 @@ import type { RecoveredState } from './recovery/recovered-state.js'
 import { SnapshotReceiver } from './snapshots/receiver.js'
 import { SnapshotSender } from './snapshots/sender.js'
 import { Snapshotter } from './snapshots/snapshotter.js'
+import type { WorkObserver } from './work-observer.js'
 
 export type Member = Readonly<ReturnType<typeof createMember>>
 
@@ -47,7 +48,8 @@ export function createMember(
   config: MemberConfig,
   recovered: RecoveredState,
   peers: PeerMonitor,
-  ctx: Pick<MemberContext, 'nowMs' | 'random'>
+  ctx: Pick<MemberContext, 'nowMs' | 'random'>,
+  work?: WorkObserver
 ) {
   const { raft, stateMachine, log, reserve, proposerId } = recovered
   // etcd's members are separate processes, whose ticks are out of step. Ours start together, and would split more
@@ -85,7 +87,8 @@ export function createMember(
     tokens,
     watches,
     snapshotter,
-    snapshotReceiver
+    snapshotReceiver,
+    work
   })
 
   return {
@@ -109,7 +112,7 @@ export function createMember(
     raftLoop: new RaftLoop({ raft, proposals, configChanges, reads, outbox, log, applier, backend }),
     elections: new Elections({ config, raft, ticker }),
     firstElection: new FirstElection({ config, raft, ticker }),
-    keyValues: new KeyValueService({ config, raft, stateMachine, access, reads, writes, reserve }),
+    keyValues: new KeyValueService({ work, config, raft, stateMachine, access, reads, writes, reserve }),
     leases: new LeaseService({ raft, stateMachine, access, reads, writes, lessor }),
     auth: new AuthService({ stateMachine, access, reads, writes }),
     membership: new MembershipService({ raft, stateMachine, reads, configChanges, snapshotter }),

@@ -1,7 +1,7 @@
 // The messages that a store member accepts. `StoreProtocol` has the requests of ordinary clients. This file adds those
 // of other members, of the etcd gateway and of administrators.
 
-import type { Stream } from '../../runtime/actor/index.js'
+import type { CpuProtocol, Stream } from '../../runtime/actor/index.js'
 import type { AuthChange, Caller } from '../auth/index.js'
 import type { Command } from '../mvcc/index.js'
 import type { CommittedPosition, Message } from '../raft/index.js'
@@ -18,7 +18,7 @@ import type {
 } from '../storage/index.js'
 import type { Replacement, ReplacementStep } from './membership/replacement.js'
 
-export interface StoreMemberProtocol extends StoreProtocol {
+export interface StoreMemberProtocol extends CpuProtocol, StoreProtocol {
   // Replication and elections
 
   raft(batch: { readonly messages: readonly Message[] }): void

@@ -1,6 +1,6 @@
 // The replicated state of a member, together with the index of the last log entry that it contains.
 
-import type { CommandResult, Mvcc } from '../mvcc/index.js'
+import type { Command, CommandResult, Mvcc } from '../mvcc/index.js'
 import type { Entry } from '../raft/index.js'
 
 /** The state machine as seen by components that only read it. */
@@ -28,7 +28,10 @@ export class StateMachine implements StateMachineView {
   }
 
   /** Applies the entry's commands. A membership change or a new leader's empty entry only advances the index. */
-  apply(entry: Entry, onResult: (proposerId: string, commandId: number, result: CommandResult) => void): void {
+  apply(
+    entry: Entry,
+    onResult: (proposerId: string, commandId: number, result: CommandResult, command: Command) => void
+  ): void {
     this.#appliedIndex = entry.index
     if (entry.kind !== 'config' && entry.data.length > 0) this.#mvcc.applyEntry(entry.data, onResult)
   }

@@ -39,7 +39,12 @@ export interface MvccOptions {
    */
   readonly txnOpsMax?: number
 }
-export type CommandResultListener = (incarnation: string, number: number, result: CommandResult) => void
+export type CommandResultListener = (
+  incarnation: string,
+  number: number,
+  result: CommandResult,
+  command: Command
+) => void
 
 /** The branch that a transaction takes, and the branches that its nested transactions take, in order. */
 interface SelectedBranch {
@@ -90,7 +95,7 @@ export class Mvcc {
     commands.reset(bytes)
     for (let command = commands.next(); command !== undefined; command = commands.next()) {
       const result = this.apply(command, commands.caller)
-      if (onResult !== undefined) onResult(commands.incarnation, commands.number, result)
+      if (onResult !== undefined) onResult(commands.incarnation, commands.number, result, command)
     }
   }
 

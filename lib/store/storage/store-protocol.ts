@@ -20,17 +20,22 @@ import type {
   WithStoreCaller
 } from './store-auth.js'
 
+/** An API server serves some reads from its cache that upstream sends to etcd. Its next request brings their cost. */
+interface WithSparedReads {
+  readonly sparedReadsMs?: number | undefined
+}
+
 export interface StoreProtocol extends StoreAuthProtocol {
   /** The read is linearizable unless `serializable` is set. */
   range(query: StoreRange & WithStoreCaller): StoreRangeResponse
-  txn(txn: StoreTxn & WithStoreCaller): StoreTxnResponse
+  txn(txn: StoreTxn & WithStoreCaller & WithSparedReads): StoreTxnResponse
   /** Discards the history before the given revision. */
   compact(request: { readonly revision: number } & WithStoreCaller): { readonly revision: number }
   /**
    * Returns the current revision, which is at least the latest one acknowledged to any client before this request. The
    * read is linearizable, and the store batches concurrent requests.
    */
-  revision(): { readonly revision: number }
+  revision(request?: WithSparedReads): { readonly revision: number }
   /**
    * Streams batches of events in revision order. If `startRevision` has been compacted, the watch fails with
    * `compacted` before it sends any event. As in etcd, permissions are checked only at the start, so revoking them does

@@ -164,7 +164,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/kubernetes/exec': { imports: ['lib/kubernetes/object'] },
   'lib/kubernetes/usage': { imports: ['lib/kubernetes/object'] },
-  'lib/kubernetes/costs': { imports: [] },
+  'lib/kubernetes/costs': { imports: base, types: of('store', 'mvcc member') },
   'lib/kubernetes/kinds': {
     imports: [...of('runtime', 'std asn1'), ...of('kubernetes', 'feature-gates names object usage cel')],
     packages: ['re2js']
@@ -193,7 +193,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/runtime/protobuf',
       'lib/store/storage',
       ...api,
-      ...of('kubernetes', 'aspects network health openapi cel yaml exec')
+      ...of('kubernetes', 'aspects costs network health openapi cel yaml exec')
     ],
     types: ['lib/kubernetes/client'], // The client folder defines the protocol for calling the API with actor messages.
     packages: ['sorted-btree'],
@@ -206,6 +206,7 @@ export const layout: Readonly<Record<string, Folder>> = {
         'authentication',
         'request',
         'history',
+        'cpu',
         'authorization',
         'audit',
         'flowcontrol',
@@ -228,7 +229,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     ]
   },
   'lib/kubernetes/scheduler': {
-    imports: component,
+    imports: [...component, 'lib/kubernetes/costs'],
     parts: [
       'framework',
       'dra',
@@ -686,7 +687,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...component,
       ...of('runtime', 'supervisor protobuf'),
       ...of('store', 'storage raft member etcd etcd-storage'),
-      ...of('kubernetes', 'apiserver controllers scheduler kubelet proxy fabric flood'),
+      ...of('kubernetes', 'costs apiserver controllers scheduler kubelet proxy fabric flood'),
       ...of('containers', 'runtime pod-network runc shell host-program js-module images'),
       ...of('containers', 'stand-in simulated node-runtimes'),
       ...of('tools/chaos', 'probe clients'),

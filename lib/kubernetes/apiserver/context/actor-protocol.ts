@@ -2,7 +2,7 @@
 // request to its own actor.
 
 import type { HttpOwner } from '../../../io/http/index.js'
-import type { Context, JoinProtocol } from '../../../runtime/actor/index.js'
+import type { Context, CpuProtocol, JoinProtocol } from '../../../runtime/actor/index.js'
 import type { ApiProtocol } from '../../client/index.js'
 import type { ApiFaults } from './api-fault-rule.js'
 import type { OpenRequest } from './request-history-entry.js'
@@ -11,7 +11,7 @@ import type { OpenRequest } from './request-history-entry.js'
  * The messages that an apiserver handles: API requests, events of the HTTP port, and the wait requests of its own
  * flows.
  */
-export interface ServerProtocol extends ApiProtocol, HttpOwner, JoinProtocol {
+export interface ServerProtocol extends ApiProtocol, CpuProtocol, HttpOwner, JoinProtocol {
   /**
    * Replies once the cache includes every write that was acknowledged before this request. Rejects if the store cannot
    * confirm its revision. `prefix` names the resource whose connection to the store is used.
@@ -60,7 +60,7 @@ export interface NameServer {
   readonly advertised?: string
 }
 
-export type ServerTimer = 'bookmarks' | 'expiry' | 'failures'
+export type ServerTimer = 'bookmarks' | 'borrowing' | 'expiry' | 'failures' | 'overload'
 export type ServerContext = Context<ServerProtocol, ServerTimer>
 
 export interface CacheRevision {

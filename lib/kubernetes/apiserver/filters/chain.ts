@@ -7,6 +7,7 @@ import { errorReply, type RequestResult, sendResponse, sendResponseNow } from '.
 import { audit } from './audit.js'
 import { authentication } from './authentication.js'
 import { authorization } from './authorization.js'
+import { cpuArrival, cpuHandler, cpuResponse } from './cpu.js'
 import { newerFeatureDetection } from './detect-use-of-newer-features.js'
 import { dispatch } from './dispatch.js'
 import { type FailingRequests, failureStatusMin } from './failing-requests.js'
@@ -28,6 +29,7 @@ const allOrigins = [...clientOrigins, 'loopback'] as const
  * its verb handler, which continues with 5. Decode, 6. Admit, 7. Validate and 8. Store.
  */
 export const filters = [
+  [cpuResponse, clientOrigins], // It comes first, so that the other filters see the response when it is sent.
   [readiness, clientOrigins],
   [authentication, allOrigins], // 1. Authenticate.
   [authenticatedConnections, ['http']],
@@ -36,12 +38,14 @@ export const filters = [
   [requestInfo, allOrigins],
   [history, ['http', 'message']],
   [newerFeatureDetection, ['http']],
+  [cpuArrival, clientOrigins],
   [flowControl, clientOrigins], // 2. Wait for a flow control seat.
   // An in-process request counts as in flight during authorization and routing, but an HTTP request does not.
   [metrics, ['message']],
   [authorization, allOrigins], // 3. Authorize.
   [routing, allOrigins], // 4. Route.
-  [metrics, ['http']]
+  [metrics, ['http']],
+  [cpuHandler, clientOrigins]
 ] as const
 
 /** The combined dependencies of all filters and of `dispatch`, inferred from their parameter types. */

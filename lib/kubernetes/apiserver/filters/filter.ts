@@ -8,6 +8,7 @@ import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow, Sink } from '../../../runtime/actor/index.js'
 import type { RemoteApiService } from '../aggregation/remote-api-services.js'
 import type { AuthorizationAttributes } from '../authorization/authorizer.js'
+import type { PricedRequest } from '../cpu/priced-request.js'
 import type { Seat } from '../flowcontrol/flow-control.js'
 import type { IncomingRequest } from '../request/incoming-request.js'
 import type { RequestTarget } from '../request/request-info.js'
@@ -56,6 +57,8 @@ export class Exchange {
   attributes!: AuthorizationAttributes
   responseHeaders: FilterHeaders = noFilterHeaders
   seat: Seat | undefined
+  /** This is undefined if the request has no price. */
+  work: PricedRequest | undefined
   /**
    * The type of response, set by the `routing` filter. A connection is proxied to a kubelet or a pod, and a relay to an
    * aggregated API server.

@@ -3,6 +3,7 @@
 
 import type { FlowControl } from '../flowcontrol/flow-control.js'
 import { isLongRunning } from '../request/request-info.js'
+import { parseTimeoutMs } from '../request/validate-query-parameters.js'
 import type { Filter } from './filter.js'
 
 export const flowControl = ({ flowControl: seats }: { flowControl: FlowControl }): Filter => ({
@@ -16,7 +17,10 @@ export const flowControl = ({ flowControl: seats }: { flowControl: FlowControl }
       incoming.auditRecord === undefined
         ? seat.classification.headers
         : { ...responseHeaders, ...seat.classification.headers }
-    if (!seats.canStart(seat, attributes)) return seats.wait(seat, incoming.user, attributes, incoming.timeoutMs)
+    if (seats.canStart(seat, attributes)) return
+    const requestedMs = attributes.verb === 'watch' ? Number.POSITIVE_INFINITY : parseTimeoutMs(target.query)
+    const timeoutMs = Math.min(incoming.timeoutMs, requestedMs)
+    return seats.wait(seat, incoming.user, attributes, { receivedMs: exchange.receivedMs, timeoutMs })
   },
-  end: ({ seat }) => seats.release(seat)
+  end: ({ seat, work }) => seats.release(seat, work?.remainingMs)
 })

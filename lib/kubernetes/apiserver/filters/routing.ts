@@ -127,6 +127,7 @@ export function buildResourceCall(
     auditRecord: incoming.auditRecord,
     historyRecord: incoming.historyRecord,
     commitHooks: incoming.commitHooks,
+    work: incoming.work,
     protobuf: loaded.protobuf,
     contentType: incoming.contentType,
     body: incoming.body,

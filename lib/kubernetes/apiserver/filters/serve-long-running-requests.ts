@@ -35,7 +35,10 @@ export function* stream(deps: StreamDependencies, exchange: Exchange): Flow<unde
   if (origin.by === 'http' && (responseMode === 'relay' || responseMode === 'connection'))
     return void (yield* serveRelay(deps, exchange, origin.request))
   const { call, target } = exchange
-  const releaseSeat = (): void => deps.flowControl.release(exchange.seat)
+  const releaseSeat = (): void => {
+    deps.flowControl.release(exchange.seat)
+    exchange.work?.finish(false)
+  }
   const channel =
     origin.by === 'http'
       ? httpChannel(deps.ctx, exchange, origin, releaseSeat)

@@ -2,9 +2,9 @@
 // pkg/util/flowcontrol/fairqueuing).
 //
 // A request never waits if enough seats are free and no other request is ahead of it. Waiting flows get equal shares of
-// seat time. While no request is waiting, a new request bypasses the queues and costs only a comparison and an
-// addition.
+// seat time. While no request is waiting, a new request bypasses the queues.
 
+import { DemandMeter, type DemandStats } from './demand-meter.js'
 import { shuffleShard } from './shuffle-sharding.js'
 
 /** The state of one request within its priority level. */
@@ -55,13 +55,13 @@ export class QueueSet {
   #waiting = 0
   #seatsWaiting = 0
   #seatsInUse = 0
-  /** The highest number of seats in use or waited for since the last call to `takePeak`. */
-  #peak = 0
+  readonly #demand: DemandMeter
 
   constructor(clock: Clock, limit: number, queuing?: QueuingConfig) {
     this.#clock = clock
     this.#limit = limit
     this.#queuing = queuing
+    this.#demand = new DemandMeter(clock)
   }
 
   get isIdle(): boolean {
@@ -76,10 +76,9 @@ export class QueueSet {
     return this.#seatsInUse
   }
 
-  takePeak(): number {
-    const peak = this.#peak
-    this.#peak = this.#seatsInUse + this.#seatsWaiting
-    return peak
+  /** Describes the seats that were in use or waited for since the last call. */
+  takeDemand(): DemandStats {
+    return this.#demand.take()
   }
 
   /** Applies a new configuration, and returns the waiting requests that were dispatched as a result. */
@@ -93,6 +92,7 @@ export class QueueSet {
   /** Dispatches or queues a request. Returns false if the request is rejected. */
   admit(request: SeatRequest): boolean {
     if (this.#waiting === 0 && this.#hasCapacity(request.seats)) {
+      this.#demand.add(request.seats)
       this.#dispatch(request)
       return true
     }
@@ -104,7 +104,7 @@ export class QueueSet {
     queue.seatsWaiting += request.seats
     this.#waiting++
     this.#seatsWaiting += request.seats
-    this.#peak = Math.max(this.#peak, this.#seatsInUse + this.#seatsWaiting)
+    this.#demand.add(request.seats)
     request.state = 'waiting'
     request.queue = queue
     this.#dispatchWaiting()
@@ -119,6 +119,7 @@ export class QueueSet {
     const { state, queue, seats } = request
     if (state === 'gone' || state === 'new') return noRequests
     request.state = 'gone'
+    this.#demand.add(-seats)
     if (state === 'waiting') this.#dequeue(request)
     else {
       this.#seatsInUse -= seats
@@ -139,7 +140,6 @@ export class QueueSet {
   #dispatch(request: SeatRequest): void {
     request.state = 'served'
     this.#seatsInUse += request.seats
-    if (this.#seatsInUse > this.#peak) this.#peak = this.#seatsInUse
   }
 
   #dequeue(request: SeatRequest): void {

@@ -5,7 +5,7 @@
 // suspends the requests that must wait. A request that finds free seats continues in the same turn, unless the thread
 // is overloaded (see `share-thread-among-requests.ts`).
 
-import { ask, type DeferredReply, type Flow } from '../../../runtime/actor/index.js'
+import { ask, type DeferredReply, type Flow, sleep, unnoticedWorkMs } from '../../../runtime/actor/index.js'
 import type { MetricFamily } from '../../../runtime/std/index.js'
 import {
   type FlowSchema,
@@ -27,7 +27,7 @@ import { RetryAfterTracker } from './retry-after.js'
 import { allocateSeats, computeSeatShares, type SeatShare, seatsTotal } from './seat-allocation.js'
 import { TimeSlices } from './share-thread-among-requests.js'
 import { TooManyRequests } from './too-many-requests.js'
-import { estimateSeats } from './work-estimator.js'
+import { estimateSeats, estimateWrite, type WatchCounter } from './work-estimator.js'
 
 /** The share of its timeout that a request may wait in a queue, as upstream. */
 const queueWaitFraction = 1 / 4
@@ -37,7 +37,7 @@ const waitMsMax = 60_000
  * started later would time out, and its client would not know the outcome.
  */
 const totalWaitFraction = 2 / 3
-/** The minimum interval between redistributions of seats. They are triggered when a request has to wait. */
+/** The interval between redistributions of seats. */
 const borrowIntervalMs = 10_000
 const widthMax = 100
 /** The weight that the previous smoothed demand keeps at each redistribution of seats. */
@@ -69,7 +69,17 @@ interface PriorityLevelState {
 export interface Seat extends SeatRequest {
   readonly id: number
   readonly classification: Classification
+  /** How long the seats stay taken after the request has ended. */
+  readonly additionalMs: number
+  /** Whether the request has ended, and its seats will be released. */
+  isEnding: boolean
   deferredReply?: DeferredReply<void>
+}
+
+/** When a request arrived, and how long the server gives it from then. */
+interface Allowance {
+  readonly receivedMs: number
+  readonly timeoutMs: number
 }
 
 /**
@@ -83,16 +93,17 @@ export class FlowControl {
   readonly slices: TimeSlices
   readonly #ctx: ServerContext
   readonly #reader: CacheReader
+  readonly #watches: WatchCounter
   #isStale = true
   #schemas: readonly { readonly schema: FlowSchema; readonly classification: Classification }[] = []
   #levels = new Map<string, PriorityLevelState>()
   readonly #classificationCache = new Map<string, Classification>()
   readonly #userKeys = new WeakMap<User, string>() // Caches a key made of each user's name and groups.
   readonly #waiting = new Map<number, Seat>()
-  #lastRebalanceMs = Number.NEGATIVE_INFINITY
   #lastId = 0
 
-  constructor(reader: CacheReader) {
+  constructor(reader: CacheReader, watches: WatchCounter) {
+    this.#watches = watches
     this.#ctx = reader.ctx
     this.#reader = reader
     this.slices = new TimeSlices(reader.ctx)
@@ -100,6 +111,17 @@ export class FlowControl {
       reader.cache.subscribe(kind, () => {
         this.#isStale = true
       })
+  }
+
+  start(): void {
+    this.#ctx.timer('borrowing', 'monotonic', borrowIntervalMs)
+  }
+
+  /** The actor must call this when its timer `borrowing` fires. */
+  borrowPeriodically(): void {
+    this.start()
+    if (this.#isStale) this.#configure()
+    else this.#rebalance()
   }
 
   /** Returns whether the request can start immediately. If not, the caller must call `wait`. */
@@ -111,9 +133,10 @@ export class FlowControl {
    * Waits for seats and then for the thread, for a fraction of the request's timeout. Throws `TooManyRequests` if that
    * time runs out.
    */
-  *wait(seat: Seat, user: User, attributes: AuthorizationAttributes, timeoutMs: number): Flow<void> {
-    const deadlineMs = this.#ctx.nowMs + timeoutMs * totalWaitFraction
-    if (seat.state === 'waiting') yield* this.#waitInQueue(seat, timeoutMs)
+  *wait(seat: Seat, user: User, attributes: AuthorizationAttributes, { receivedMs, timeoutMs }: Allowance): Flow<void> {
+    const deadlineMs = receivedMs + timeoutMs * totalWaitFraction
+    const queueDeadlineMs = receivedMs + Math.min(waitMsMax, timeoutMs * queueWaitFraction)
+    if (seat.state === 'waiting') yield* this.#waitInQueue(seat, Math.max(1, queueDeadlineMs - this.#ctx.nowMs))
     if (this.canStart(seat, attributes)) return
     // The key includes the user, regardless of the schema's distinguisher, so that every controller gets a turn. It
     // includes the level so that a kubelet's Lease renewal does not wait behind its pod requests.
@@ -130,9 +153,7 @@ export class FlowControl {
     counts.waiting++
     let isAdmitted = false
     try {
-      const reply = yield* ask(this.#ctx.self, Math.min(waitMsMax, timeoutMs * queueWaitFraction), 'seat', {
-        id: seat.id
-      })
+      const reply = yield* ask(this.#ctx.self, timeoutMs, 'seat', { id: seat.id })
       if (!reply.ok) throw this.#reject(seat.classification, 'time-out')
       isAdmitted = true
     } finally {
@@ -150,14 +171,15 @@ export class FlowControl {
     if (this.#isStale) this.#configure()
     const classification = this.#classify(user, attributes)
     const { level, schema } = classification
-    const seats = level.share.isExempt ? 1 : estimateSeats(this.#reader, target, level.widthMax)
+    // An exempt write waits for no seat, so counting its watchers is not worth the time.
+    const write = level.share.isExempt ? undefined : estimateWrite(this.#reader, this.#watches, target, level.widthMax)
+    const seats = write?.seats ?? estimateSeats(this.#reader, target, level.widthMax)
+    const additionalMs = write?.additionalMs ?? 0
     const flow =
       level.queuing === undefined ? '' : `${schema.metadata.name} ${distinguisherOf(schema, user, attributes)}`
-    const seat: Seat = { id: ++this.#lastId, classification: classification, flow, seats, state: 'new' }
+    const seat: Seat = { id: ++this.#lastId, classification, flow, seats, additionalMs, isEnding: false, state: 'new' }
     classification.counts.dispatched++
-    if (level.queueSet.admit(seat) && seat.state === 'served') return seat
-    this.#rebalanceIfDue()
-    if (seat.state === 'new' && !level.queueSet.admit(seat))
+    if (!level.queueSet.admit(seat))
       throw this.#reject(classification, level.queuing === undefined ? 'concurrency-limit' : 'queue-full')
     return seat
   }
@@ -183,9 +205,23 @@ export class FlowControl {
     return this.#levels.get(name)?.queueSet
   }
 
-  /** Releases the seat. It is safe to call this more than once. */
-  release(seat: Seat | undefined): void {
-    if (seat !== undefined) this.#wake(seat.classification.level.queueSet.release(seat))
+  /**
+   * Releases the seats of a request whose handler returns in `remainingMs`. It is safe to call this more than once.
+   */
+  release(seat: Seat | undefined, remainingMs = 0): void {
+    if (seat === undefined || seat.isEnding) return
+    seat.isEnding = true
+    const holdMs = seat.additionalMs + (remainingMs > unnoticedWorkMs ? remainingMs : 0)
+    if (seat.state === 'served' && holdMs > 0) this.#ctx.run(this.#releaseAfter(seat, holdMs))
+    else this.#wake(seat.classification.level.queueSet.release(seat))
+  }
+
+  *#releaseAfter(seat: Seat, holdMs: number): Flow<void> {
+    try {
+      yield* sleep('monotonic', holdMs)
+    } finally {
+      this.#wake(seat.classification.level.queueSet.release(seat))
+    }
   }
 
   #wake(served: readonly SeatRequest[]): void {
@@ -251,8 +287,6 @@ export class FlowControl {
       return { schema, classification: { schema, level, headers, counts } }
     })
     this.#rebalance()
-    // No waiting request caused this redistribution, so it must not delay the next one.
-    this.#lastRebalanceMs = Number.NEGATIVE_INFINITY
   }
 
   #upsertLevel(
@@ -287,17 +321,13 @@ export class FlowControl {
     }
   }
 
-  #rebalanceIfDue(): void {
-    if (this.#ctx.nowMs - this.#lastRebalanceMs >= borrowIntervalMs) this.#rebalance()
-  }
-
   /** Recomputes the seat limits, so that busy levels temporarily borrow the seats that other levels do not need. */
   #rebalance(): void {
-    this.#lastRebalanceMs = this.#ctx.nowMs
     const levels = [...this.#levels.values()]
     const demands = levels.map(level => {
-      const peak = level.queueSet.takePeak()
-      level.smoothed = Math.max(peak, demandSmoothingFactor * level.smoothed + (1 - demandSmoothingFactor) * peak)
+      const { peak, envelope = level.smoothed } = level.queueSet.takeDemand()
+      const decayed = demandSmoothingFactor * level.smoothed + (1 - demandSmoothingFactor) * envelope
+      level.smoothed = Math.max(envelope, decayed)
       return { ...level.share, peak, smoothed: level.smoothed }
     })
     const limits = allocateSeats(demands)

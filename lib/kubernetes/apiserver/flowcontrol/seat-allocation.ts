@@ -36,7 +36,7 @@ export function computeSeatShares(levels: readonly PriorityLevelConfiguration[])
 export interface SeatDemand extends SeatShare {
   /** The highest number of seats recently in use or waited for. */
   readonly peak: number
-  /** The peak demand, smoothed so that it decays slowly. */
+  /** The recent demand, smoothed so that it decays slowly. */
   readonly smoothed: number
 }
 

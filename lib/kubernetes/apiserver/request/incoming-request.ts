@@ -4,7 +4,7 @@ import type { HttpRequest } from '../../../io/http/index.js'
 import type { Attribution } from '../../../runtime/actor/index.js'
 import type { ApiRequest } from '../../client/index.js'
 import type { User } from '../authentication/user.js'
-import type { AuditRecord, CommitHooks, HistoryRecord } from './resource-request-and-response.js'
+import type { AuditRecord, CommitHooks, HistoryRecord, RequestWork } from './resource-request-and-response.js'
 
 /** Upstream's size limit for a request body. */
 export const bodyBytesMax = 3 << 20
@@ -33,12 +33,13 @@ export interface IncomingRequest {
   readonly discardsBody: boolean
   readonly floodUser: string | undefined
   readonly agent: string
-  /** The filters set this field and the next three. The user stays undefined if the credentials are invalid. */
+  /** The filters set this field and the next four. The user stays undefined if the credentials are invalid. */
   user: User | undefined
   /** This is undefined if the request is not audited. */
   auditRecord: AuditRecord | undefined
   historyRecord: HistoryRecord | undefined
   commitHooks: CommitHooks | undefined
+  work: RequestWork | undefined
   readonly tooLarge: boolean
   readonly timeoutMs: number
 }
@@ -69,6 +70,7 @@ export function requestFromHttp(request: HttpRequest, timeoutMs: number): Incomi
     auditRecord: undefined,
     historyRecord: undefined,
     commitHooks: undefined,
+    work: undefined,
     tooLarge: request.fault === 'too large',
     timeoutMs
   }
@@ -99,6 +101,7 @@ export function requestFromMessage(from: string, request: ApiRequest, timeoutMs:
     auditRecord: undefined,
     historyRecord: undefined,
     commitHooks: undefined,
+    work: undefined,
     tooLarge: (request.body?.length ?? 0) > bodyBytesMax,
     timeoutMs
   }

@@ -2,11 +2,13 @@
 
 import type { OutgoingHeaders } from '../../../io/sockets/index.js'
 import type { Attribution, Flow } from '../../../runtime/actor/index.js'
+import type { Encoding } from '../../costs/index.js'
 import type { PolicyRule } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
 import type { User } from '../authentication/user.js'
 import type { StoredChange } from '../context/request-history-entry.js'
 import type { Resource } from '../resources/catalogue.js'
+import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
 import type { NegotiatedFormat } from './content-negotiation.js'
 import type { BodyChunks } from './list-chunks.js'
@@ -27,6 +29,8 @@ export interface ResourceCall {
   readonly historyRecord: HistoryRecord | undefined
   /** This is set if the request matches a fault rule that applies only to requests that change something. */
   readonly commitHooks: CommitHooks | undefined
+  /** This is undefined if the request has no price. */
+  readonly work: RequestWork | undefined
   /** The protobuf codec. It is always set if the client uses protobuf. */
   readonly protobuf: ProtobufCodec | undefined
   readonly contentType: string | undefined
@@ -85,6 +89,17 @@ export interface HistoryRecord {
   /** Records the start of a response that is streamed or relayed from another server. */
   recordResponseStarted(code: number): void
   complete(): void
+}
+
+/** The work of a request that only its handler can measure (see cpu/priced-request.ts). Each flow waits for a core. */
+export interface RequestWork {
+  readonly encoding: Encoding
+  /** Charges for the items of a list, or the initial ones of a watch. Equal selections have the same key. */
+  sendItems(entries: readonly CacheEntry[], skippedCount: number, selectionKey: string): Flow<void>
+  /** Charges for the past events with which a watch begins. */
+  sendEvents(count: number, jsonBytes: number): Flow<void>
+  /** Charges for one attempt to write an object. The size is undefined for a deletion. */
+  write(jsonBytes: number | undefined): Flow<void>
 }
 
 export interface CommitHooks {

@@ -87,6 +87,8 @@ export class StoreClient {
   #stores: readonly StoreRef[]
   /** This is set permanently once the store has lost revisions that it had already reported. */
   restored: Failure | undefined
+  /** The cost of the reads that the cache has spared the store, and that upstream would have sent to etcd. */
+  sparedReadsMs = 0
   #currentIndex = 0
   #isDiscovering = false
   readonly #roundRobin: RoundRobin
@@ -223,7 +225,14 @@ export class StoreClient {
 
   /** `prefix` names the resource for which the revision is needed, if there is one. */
   *revision(deadlineMs: number, prefix = ''): Flow<Outcome<{ readonly revision: number }>> {
-    return yield* this.#read(prefix, deadlineMs, (store, timeoutMs) => store.ask(timeoutMs, 'revision', undefined))
+    const request = this.#takeSparedReads()
+    return yield* this.#read(prefix, deadlineMs, (store, timeoutMs) => store.ask(timeoutMs, 'revision', request))
+  }
+
+  #takeSparedReads(): { readonly sparedReadsMs: number } | undefined {
+    const { sparedReadsMs } = this
+    this.sparedReadsMs = 0
+    return sparedReadsMs === 0 ? undefined : { sparedReadsMs }
   }
 
   /** Decrypts the events of a watch, and drops those that cannot be decrypted. */
@@ -255,7 +264,14 @@ export class StoreClient {
     const success = this.#transformer === undefined ? txn.success : yield* this.#transformer.encryptOps(txn.success)
     if (typeof success === 'string') throw errors.internalError(success)
     const { compares, failure, mayUseReserve = false } = txn
-    const encrypted: StoreTxn = { compares, success: success.map(packedOp), failure, packed: true, mayUseReserve }
+    const encrypted: StoreTxn = {
+      compares,
+      success: success.map(packedOp),
+      failure,
+      packed: true,
+      mayUseReserve,
+      ...this.#takeSparedReads()
+    }
     const key = keyOf(success[0])
     const send: SendToStore<StoreTxnResponse> = (store, timeoutMs) => store.ask(timeoutMs, 'txn', encrypted)
     let store: StoreRef | undefined

@@ -7,7 +7,7 @@ import type { EgressContext } from '../remote/https-client.js'
 import { convertEntries } from '../request/conversion.js'
 import type { CacheEvent } from '../storage/watch-cache/watch-cache.js'
 import { bookmarkEvent } from './watch.js'
-import { sendToWatchers, type WatchBroadcaster, type WatcherGroup, type WatchOutput } from './watch-broadcaster.js'
+import type { WatchBroadcaster, WatcherGroup, WatchOutput } from './watch-broadcaster.js'
 
 export class ConvertedWatches {
   readonly #egress: EgressContext
@@ -26,7 +26,7 @@ export class ConvertedWatches {
     const { revision } = this.#egress.cache
     for (const group of this.#broadcast.watcherGroups()) {
       if (!this.#pending.has(group))
-        sendToWatchers(group.bookmarked, bookmarkEvent(group.serializer, revision), this.#output())
+        this.#broadcast.sendBookmark(group, bookmarkEvent(group.serializer, revision), this.#output())
     }
   }
 
@@ -48,11 +48,9 @@ export class ConvertedWatches {
         const events = pending.slice()
         yield* convertEntries(this.#egress, serializer.resource, entriesOfEvents(events))
         pending.splice(0, events.length)
-        const output = this.#output()
-        const encoded = group.encodeEvents(events, output.nowMs)
-        if (encoded === undefined) continue
-        output.count(serializer.resource, encoded.count * group.size)
-        sendToWatchers(group, encoded.bytes, output)
+        const costs = this.#broadcast.costsOf(group.cacher)
+        if (!group.isClosed) this.#broadcast.send(group, events, this.#output(), costs)
+        costs?.finish()
       }
     } catch (error) {
       const { status } = error instanceof StatusError ? error : errors.internalError(String(error))

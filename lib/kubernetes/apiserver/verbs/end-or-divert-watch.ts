@@ -6,6 +6,7 @@
 
 import type { Flow, Sink } from '../../../runtime/actor/index.js'
 import type { WatchDescription } from '../context/actor-protocol.js'
+import { watcherOf } from '../cpu/clients.js'
 import type { ResourceCall } from '../request/resource-request-and-response.js'
 import type { ResponseSerializer } from '../request/serializer.js'
 import type { Selection } from './selector-matching.js'
@@ -69,6 +70,8 @@ export class OpenWatch {
 
   get isDueBookmark(): boolean {
     const membership = this.#membership
+    // A bookmark must not overtake the events that wait for a core.
+    if (this.#broadcast.sender.isBehind) return false
     return membership?.bookmarksAfter !== undefined && membership.group.isDueBookmark(membership.bookmarksAfter)
   }
 
@@ -78,7 +81,8 @@ export class OpenWatch {
    */
   join(selection: Selection, bookmarksAfter: number | undefined): WatcherGroup | undefined {
     if (this.isClosed) return undefined
-    const group = this.#broadcast.join(this.call.cacher, selection, this.serializer, this.#listener, bookmarksAfter)
+    const group = this.#broadcast.groupFor(this.call.cacher, selection, this.serializer, watcherOf(this.call))
+    group.add(this.#listener, bookmarksAfter)
     this.#membership = { group, bookmarksAfter }
     if (this.#diversion === undefined) this.#broadcast.watches.set(this.#listener, this.client.watchRequest)
     return group
@@ -96,6 +100,7 @@ export class OpenWatch {
    * again.
    */
   divert(diversion: Sink<Uint8Array> | undefined): void {
+    this.#broadcast.sender.flush()
     const previousListener = this.#listener
     this.#diversion = diversion
     this.#listener = diversion === undefined ? this.client.listener : { sink: diversion }

@@ -11,6 +11,7 @@ import type { CacheEntry } from '../storage/watch-cache/entry.js'
 import type { Registry } from './handler-dependencies.js'
 import { type ListOptions, parseListOptions } from './list-options.js'
 import { type ListPage, readPage } from './list-pagination.js'
+import { countSkipped, selectionOf } from './selector-matching.js'
 import { awaitRevision, checkCacheIsLive } from './wait-for-resource-version.js'
 
 export function* get(registry: Registry, call: ResourceCall): Flow<HttpReply> {
@@ -51,6 +52,11 @@ export function* list(registry: Registry, call: ResourceCall): Flow<HttpReply> {
   // As upstream, a list with `resourceVersion=0` is not paginated. An informer's is, because each page is one message.
   const ignoresLimit = options.version === '0' && options.continueToken === '' && call.accepted.light !== true
   const page = yield* readPage(registry, call, serializer, ignoresLimit ? { ...options, limit: 0 } : options)
+  if (call.work !== undefined) {
+    const selection = selectionOf(call)
+    const skippedCount = page.metadata.continue === undefined ? countSkipped(call.cacher, selection, page.entries) : 0
+    yield* call.work.sendItems(page.entries, skippedCount, selection.key)
+  }
   return listReply(registry, serializer, page)
 }
 

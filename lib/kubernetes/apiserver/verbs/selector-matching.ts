@@ -84,6 +84,19 @@ export function isSelected({ labels, fields }: Selection, serializer: ResponseSe
 /** As upstream, `spec.nodeName` is indexed because every kubelet lists and watches the pods of its node. */
 export const indexedFields: readonly string[] = ['spec.nodeName']
 
+/** Returns how many objects upstream examines in vain for a list. It has no index of labels. */
+export function countSkipped(
+  cacher: Cacher,
+  { prefix, labels, fields }: Selection,
+  listed: readonly unknown[]
+): number {
+  if (labels === undefined && fields === undefined) return 0
+  const isIndexed = fields !== undefined && [...indexedFields, 'metadata.name'].some(name => exactField(fields, name))
+  if (isIndexed) return 0
+  const candidateCount = prefix === cacher.prefix ? cacher.size : cacher.count(prefix, prefix)
+  return Math.max(0, candidateCount - listed.length)
+}
+
 /** A field or label value that all selected objects must have, so that an index can find them. */
 interface IndexLookup {
   readonly index: IndexSpec

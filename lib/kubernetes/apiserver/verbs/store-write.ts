@@ -57,9 +57,10 @@ const essentialKinds = new Set([leaseKind.schemaName, nodeKind.schemaName])
 const quotaAdvice = 'Delete objects, or restart the cluster with a larger --store-quota-bytes'
 
 export function* writeObject(storage: Storage, call: ResourceCall, request: ObjectWrite): Flow<WriteResult> {
-  const { historyRecord, commitHooks } = call
+  const { historyRecord, commitHooks, work } = call
   let result: WriteResult | undefined
   try {
+    if (work !== undefined) yield* work.write(request.value?.length)
     if (commitHooks?.before !== undefined && (yield* hasExpectedRevision(storage, call, request)))
       yield* commitHooks.before()
     if (historyRecord !== undefined) historyRecord.pendingWrites++

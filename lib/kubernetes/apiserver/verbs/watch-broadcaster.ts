@@ -1,10 +1,16 @@
 // Broadcasts changes to watchers. Watchers with the same selectors and format form one group. Each event is filtered
 // and encoded once per group, and all events of one turn are sent to the group in a single write.
+//
+// If work has a price, a group's watchers get their events in turn, as the cores get to them.
 
 import { reject, type Sink } from '../../../runtime/actor/index.js'
 import { addToMultimap, concatBytes } from '../../../runtime/std/index.js'
 import { exactField } from '../../object/index.js'
-import type { WatchDescription } from '../context/actor-protocol.js'
+import type { ServerContext, WatchDescription } from '../context/actor-protocol.js'
+import type { Watcher } from '../cpu/clients.js'
+import { EventCosts, type MatchedEvents } from '../cpu/event-costs.js'
+import { OrderedSender } from '../cpu/ordered-sender.js'
+import type { ServerWork } from '../cpu/server-work.js'
 import type { ResponseSerializer } from '../request/serializer.js'
 import type { WatchEventType } from '../request/watch-event-json.js'
 import type { Resource } from '../resources/catalogue.js'
@@ -24,21 +30,33 @@ export interface WatchOutput {
   readonly nowMs: number
 }
 
-interface EncodedBatch {
+interface EncodedBatch extends MatchedEvents {
   readonly bytes: Uint8Array
-  readonly count: number
+}
+
+interface Recipients {
+  readonly ids: readonly number[]
+  readonly sinks: Iterable<Sink<Uint8Array>>
 }
 
 /** The receiver of a watch, which is either an HTTP stream or an actor stream. */
 export type WatchListener = { readonly id: number } | { readonly sink: Sink<Uint8Array> }
 
 const nodeField = 'spec.nodeName'
+/** A priced group gets its events in at most this many parts, each of which has at least this much work. */
+const partsMax = 16
+const partMsMin = 0.1
+/** Upstream waits at most this long for watchers whose buffers are full (storage/cacher/time_budget.go). */
+const dispatchBudgetMs = 100
 
 export class WatcherGroup {
   readonly key: string
   readonly cacher: Cacher
   readonly selection: Selection
   readonly serializer: ResponseSerializer
+  readonly watcher: Watcher
+  /** How many events wait for a core on their way to each watcher. */
+  pendingCount = 0
   /**
    * The IDs of the HTTP streams. The array is replaced rather than mutated, because a pending write may still refer to
    * it.
@@ -50,7 +68,8 @@ export class WatcherGroup {
   /** True once all watches of the group have been ended. */
   isClosed = false
 
-  constructor(key: string, cacher: Cacher, selection: Selection, serializer: ResponseSerializer) {
+  constructor(key: string, cacher: Cacher, selection: Selection, serializer: ResponseSerializer, watcher: Watcher) {
+    this.watcher = watcher
     this.key = key
     this.cacher = cacher
     this.selection = selection
@@ -91,7 +110,7 @@ export class WatcherGroup {
   }
 
   /** The members of the group that are due a bookmark. */
-  get bookmarked(): Pick<WatcherGroup, 'ids' | 'sinks'> {
+  get bookmarked(): Recipients {
     const ids: number[] = []
     const sinks = new Set<Sink<Uint8Array>>()
     for (const [listener, startRevision] of this.#bookmarked) {
@@ -109,11 +128,14 @@ export class WatcherGroup {
     eventCache = new EncodedEventCache()
   ): EncodedBatch | undefined {
     const encoded: Uint8Array[] = []
+    let jsonBytes = 0
     for (const event of events) {
       const eventBytes = this.#encodeEvent(event, nowMs, eventCache)
-      if (eventBytes !== undefined) encoded.push(eventBytes)
+      if (eventBytes === undefined) continue
+      encoded.push(eventBytes)
+      jsonBytes += event.entry.jsonBytes
     }
-    return encoded.length === 0 ? undefined : { bytes: concatBytes(encoded), count: encoded.length }
+    return encoded.length === 0 ? undefined : { bytes: concatBytes(encoded), count: encoded.length, jsonBytes }
   }
 
   #encodeEvent(event: CacheEvent, nowMs: number, eventCache: EncodedEventCache): Uint8Array | undefined {
@@ -145,6 +167,13 @@ export class WatchBroadcaster {
    * be checked against every group.
    */
   readonly #indexed = new Map<Cacher, Map<string, Set<WatcherGroup>>>()
+  readonly sender: OrderedSender
+  readonly #work: ServerWork | undefined
+
+  constructor(ctx: ServerContext, work: ServerWork | undefined) {
+    this.sender = new OrderedSender(ctx)
+    this.#work = work
+  }
 
   get size(): number {
     let size = 0
@@ -159,19 +188,13 @@ export class WatchBroadcaster {
     )
   }
 
-  join(
-    cacher: Cacher,
-    selection: Selection,
-    serializer: ResponseSerializer,
-    listener: WatchListener,
-    bookmarksAfter: number | undefined
-  ): WatcherGroup {
-    const key = `${serializer.key}\n${selection.key}`
+  /** Returns the group for a watch, to which the caller must add it at once. */
+  groupFor(cacher: Cacher, selection: Selection, serializer: ResponseSerializer, watcher: Watcher): WatcherGroup {
+    const key = `${serializer.key}\n${selection.key}\n${watcher.encoding} ${watcher.sharedOn} ${watcher.isTool}`
     const groups = this.#groups.get(cacher) ?? new Map<string, WatcherGroup>()
     this.#groups.set(cacher, groups)
-    const group = groups.get(key) ?? new WatcherGroup(key, cacher, selection, serializer)
+    const group = groups.get(key) ?? new WatcherGroup(key, cacher, selection, serializer, watcher)
     groups.set(key, group)
-    group.add(listener, bookmarksAfter)
     this.#index(cacher, indexKeyOf(group)).add(group)
     return group
   }
@@ -179,46 +202,128 @@ export class WatchBroadcaster {
   leave(group: WatcherGroup, listener: WatchListener): void {
     this.watches.delete(listener)
     group.remove(listener)
-    if (group.size > 0) return
-    this.#groups.get(group.cacher)?.delete(group.key)
+    if (group.size === 0) this.#forget(group)
+  }
+
+  #forget(group: WatcherGroup): void {
+    const groups = this.#groups.get(group.cacher)
+    if (groups?.get(group.key) !== group) return
+    groups.delete(group.key)
     const index = indexKeyOf(group)
     const set = this.#index(group.cacher, index)
     set.delete(group)
     if (set.size === 0) this.#indexed.get(group.cacher)?.delete(index)
   }
 
-  /** Ends all watches of a group. If `finalEvent` is provided, it is sent first, to give the reason. */
+  /**
+   * Ends all watches of a group, after the events that are on their way. If `finalEvent` is provided, it is sent last,
+   * to give the reason.
+   */
   end(group: WatcherGroup, output: WatchOutput, finalEvent?: Uint8Array): void {
-    const { ids } = group
     group.isClosed = true
-    if (ids.length > 0) {
-      if (finalEvent !== undefined) output.write(ids, finalEvent)
-      output.end(ids)
-    }
-    for (const sink of [...group.sinks]) {
-      this.leave(group, { sink })
-      if (finalEvent !== undefined) sink.push(finalEvent)
-      sink.end()
-    }
+    this.#forget(group)
+    this.sender.enqueue(() => {
+      const { ids } = group
+      if (ids.length > 0) {
+        if (finalEvent !== undefined) output.write(ids, finalEvent)
+        output.end(ids)
+      }
+      for (const sink of [...group.sinks]) {
+        this.leave(group, { sink })
+        if (finalEvent !== undefined) sink.push(finalEvent)
+        sink.end()
+      }
+    })
   }
 
   watcherGroups(): WatcherGroup[] {
     return [...this.#groups.values()].flatMap(groups => [...groups.values()])
   }
 
+  /**
+   * Counts the watches that may be interested in a write, as upstream's flow control does. It looks at no selector but
+   * that of a name, and leaves out the watches of one node's pods (pkg/util/flowcontrol/watch_tracker.go).
+   */
+  countInterested(cacher: Cacher, namespace: string, name: string): number {
+    const indexed = this.#indexed.get(cacher)
+    if (indexed === undefined) return 0
+    const namespacePrefix = `${cacher.prefix}${namespace}/`
+    const managers = new Set<string>()
+    let count = 0
+    for (const key of [unindexed, `${nodeField}=`, `metadata.name=${name}`])
+      for (const { selection, watcher, size } of indexed.get(key) ?? none) {
+        if (watcher.isTool || (selection.prefix !== cacher.prefix && selection.prefix !== namespacePrefix)) continue
+        if (watcher.sharedOn === undefined) count += size
+        else managers.add(watcher.sharedOn)
+      }
+    return count + managers.size
+  }
+
+  /** Returns the account for one batch of changes, if work has a price. */
+  costsOf(cacher: Cacher): EventCosts | undefined {
+    return this.#work && new EventCosts(this.#work, cacher.format.kind.plural)
+  }
+
   publish(cacher: Cacher, events: readonly CacheEvent[], output: WatchOutput): void {
     const eventCache = new EncodedEventCache()
+    const costs = this.costsOf(cacher)
+    costs?.decode(events)
     for (const [group, groupEvents] of this.#candidateGroups(cacher, events)) {
-      if (group.serializer.resource.convert?.webhook !== undefined) {
-        output.convert(group, groupEvents)
-        continue
-      }
-      const encoded = group.encodeEvents(groupEvents, output.nowMs, eventCache)
-      if (encoded === undefined) continue
-      output.count(group.serializer.resource, encoded.count * group.size)
-      const eventBytes = encoded.bytes.length / encoded.count
-      sendToWatchers(group, encoded.bytes, output, group.bufferEventsMax * eventBytes)
+      if (group.serializer.resource.convert?.webhook !== undefined) output.convert(group, groupEvents)
+      else this.send(group, groupEvents, output, costs, eventCache)
     }
+    costs?.finish()
+  }
+
+  /** Sends a group those events that match its selectors. */
+  send(
+    group: WatcherGroup,
+    events: readonly CacheEvent[],
+    output: WatchOutput,
+    costs: EventCosts | undefined,
+    eventCache?: EncodedEventCache
+  ): void {
+    const encoded = group.encodeEvents(events, output.nowMs, eventCache)
+    const { encoding, sharedOn } = group.watcher
+    const isPriced = costs !== undefined && encoding !== undefined
+    if (isPriced && sharedOn === undefined)
+      costs.skip(group.size * (countInScope(group, events) - (encoded?.count ?? 0)))
+    if (encoded === undefined) return
+    if (isPriced && this.#hasFallenBehind(group)) return this.end(group, output)
+    output.count(group.serializer.resource, encoded.count * group.size)
+    const backlogBytesMax = (group.bufferEventsMax * encoded.bytes.length) / encoded.count
+    if (!isPriced) return sendToWatchers(group, encoded.bytes, output, backlogBytesMax)
+
+    const watcherMs = (costs.sendMs(encoded) * costs.countWatchers(group.watcher, group.size)) / group.size
+    const partSize = Math.ceil(Math.max(group.size / partsMax, partMsMin / watcherMs))
+    const sinks = [...group.sinks]
+    let encodeMs = costs.encodeMs(encoding, encoded)
+    group.pendingCount += encoded.count
+    for (let from = 0, { ids, size } = group; from < size; from += partSize) {
+      const to = Math.min(size, from + partSize)
+      const part = {
+        ids: ids.slice(from, to),
+        sinks: sinks.slice(Math.max(0, from - ids.length), Math.max(0, to - ids.length))
+      }
+      const sendPart = (): void => {
+        sendToWatchers(part, encoded.bytes, output, backlogBytesMax)
+        if (to === size) group.pendingCount -= encoded.count
+      }
+      this.sender.enqueue(sendPart, costs.charge(encodeMs + watcherMs * (to - from)), events[0]?.revision)
+      encodeMs = 0
+    }
+  }
+
+  sendBookmark(group: WatcherGroup, bytes: Uint8Array, output: WatchOutput): void {
+    const recipients = group.bookmarked
+    this.sender.enqueue(() => sendToWatchers(recipients, bytes, output))
+  }
+
+  /** Upstream ends a watch whose two channels are full. Its client then resumes from the last event that it got. */
+  #hasFallenBehind(group: WatcherGroup): boolean {
+    return (
+      group.pendingCount > 0 && group.pendingCount >= 2 * group.bufferEventsMax && this.sender.lagMs > dispatchBudgetMs
+    )
   }
 
   /** Returns each group together with the events that may match its selectors. */
@@ -270,12 +375,14 @@ function indexKeyOf({ selection, serializer }: WatcherGroup): string {
   return unindexed
 }
 
-export function sendToWatchers(
-  group: Pick<WatcherGroup, 'ids' | 'sinks'>,
-  bytes: Uint8Array,
-  output: WatchOutput,
-  backlogBytesMax?: number
-): void {
+/** Upstream offers an event only to the watchers of its namespace. */
+function countInScope({ selection }: WatcherGroup, events: readonly CacheEvent[]): number {
+  let count = 0
+  for (const { entry } of events) if (entry.key.startsWith(selection.prefix)) count++
+  return count
+}
+
+function sendToWatchers(group: Recipients, bytes: Uint8Array, output: WatchOutput, backlogBytesMax?: number): void {
   if (group.ids.length > 0) output.write(group.ids, bytes, backlogBytesMax)
   for (const sink of group.sinks) {
     // End the watch of a slow reader. Like a slow HTTP client, it resumes from the last revision that it received.

@@ -7,6 +7,7 @@
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { concatBytes } from '../../../runtime/std/index.js'
 import { errors, StatusError } from '../../object/index.js'
+import { watcherOf } from '../cpu/clients.js'
 import { convertCachedEntries, convertEntries, isConversionReady } from '../request/conversion.js'
 import type { Query } from '../request/request-info.js'
 import type { ResourceCall } from '../request/resource-request-and-response.js'
@@ -18,7 +19,7 @@ import { OpenWatch, type OpenWatches, type WatchChannel } from './end-or-divert-
 import type { Registry } from './handler-dependencies.js'
 import { parseListOptions } from './list-options.js'
 import { checkReadable } from './list-pagination.js'
-import { preloadSelectorValues, type Selection, selectionOf, visitSelected } from './selector-matching.js'
+import { countSkipped, preloadSelectorValues, type Selection, selectionOf, visitSelected } from './selector-matching.js'
 import { awaitRevision, checkCacheIsLive, parseRevision } from './wait-for-resource-version.js'
 import { type WatchBroadcaster, WatcherGroup } from './watch-broadcaster.js'
 
@@ -155,6 +156,8 @@ function* sendInitialEvents(
   const nowMs = registry.ctx.clusterMs
   const entries: CacheEntry[] = []
   visitSelected(call.cacher, selection, serializer, '', entry => void entries.push(entry))
+  if (call.work !== undefined)
+    yield* call.work.sendItems(entries, countSkipped(call.cacher, selection, entries), selection.key)
   if (entries.length > 0) registry.metrics.recordWatchEvents(call.resource, entries.length)
   // Each chunk is encoded only after the client has read the previous one, so a large initial state does not block
   // other requests.
@@ -186,7 +189,8 @@ function* catchUpAndJoin(
 ): Flow<WatcherGroup | undefined> {
   const { call, serializer } = openWatch
   const { cache } = registry
-  const catchUpGroup = new WatcherGroup('', call.cacher, selection, serializer)
+  const catchUpGroup = new WatcherGroup('', call.cacher, selection, serializer, watcherOf(call))
+  let unpaidWork = call.work
   for (let position = from; ; ) {
     if (!registry.catalogue.has(call.resource)) return undefined // The resource was removed in the meantime.
     const events = call.cacher.eventsSince(position)
@@ -196,6 +200,12 @@ function* catchUpAndJoin(
       continue
     }
     const encoded = catchUpGroup.encodeEvents(events, registry.ctx.clusterMs)
+    // The watch waits for a core only once, or it might never catch up with a busy kind.
+    if (encoded !== undefined && unpaidWork !== undefined) {
+      yield* unpaidWork.sendEvents(encoded.count, encoded.jsonBytes)
+      unpaidWork = undefined
+      continue
+    }
     if (encoded !== undefined) registry.metrics.recordWatchEvents(call.resource, encoded.count)
     position = cache.revision
     if (encoded === undefined || (encoded.bytes.length <= chunkBytesMax && openWatch.tell(encoded.bytes)))

@@ -1,8 +1,9 @@
 // The scheduling loop takes decisions from the pure `Scheduler` and executes them. It binds pods, calls extenders,
 // reports unschedulable pods and evicts the victims of preemption.
 
-import type { Attribution, Context } from '../../../runtime/actor/index.js'
+import type { Attribution, Context, Cpu, Flow } from '../../../runtime/actor/index.js'
 import { type ApiClient, lastChangeOf } from '../../client/index.js'
+import { costMs, prices } from '../../costs/index.js'
 import { deallocateClaim } from '../dra/device-binder.js'
 import type { Extender } from '../extenders/extender.js'
 import type { PodInfo } from '../framework/pod-info.js'
@@ -22,6 +23,7 @@ interface SchedulingLoopOptions {
   readonly ctx: Context<unknown, SchedulingTimer>
   readonly client: ApiClient
   readonly core: Scheduler
+  readonly cpu?: Cpu | undefined
   readonly extenders: readonly Extender[]
   readonly schedulerNames: readonly string[]
 }
@@ -57,6 +59,7 @@ export class SchedulingLoop {
   readonly #ctx: Context<unknown, SchedulingTimer>
   readonly #client: ApiClient
   readonly #core: Scheduler
+  readonly #cpu: Cpu | undefined
   readonly #writes: InFlightWrites
   readonly #reporter: PodReporter
   readonly #binder: PodBinder
@@ -64,13 +67,16 @@ export class SchedulingLoop {
   readonly #extenderQueue: ExtenderQueue
   readonly #schedulerNames: readonly string[]
   #holds: PendingPodHolds | undefined
+  /** As upstream, the next pod waits until the cores have done the work for the last one. */
+  #isWorking = false
   /** When the timer `due` fires, on the cluster's clock. It is infinite while the timer is not set. */
   #dueMs = Number.POSITIVE_INFINITY
 
-  constructor({ ctx, client, core, extenders, schedulerNames }: SchedulingLoopOptions) {
+  constructor({ ctx, client, core, cpu, extenders, schedulerNames }: SchedulingLoopOptions) {
     this.#ctx = ctx
     this.#client = client
     this.#core = core
+    this.#cpu = cpu
     this.#writes = new InFlightWrites(ctx, client.timing.writesInFlightMax)
     this.#schedulerNames = schedulerNames
     this.#reporter = new PodReporter(ctx, client, core, schedulerNames, (pod, message, causes) => {
@@ -102,15 +108,22 @@ export class SchedulingLoop {
     }
     const nowMs = this.#ctx.clusterMs
     for (let cost = 0; cost < costPerTurnMax; ) {
-      // No timer is needed in this case, because the next reply from the API or from an extender wakes the actor.
-      if (this.#writes.isFull || this.#extenderQueue.isFull) return
+      // No timer is needed in this case, because the next reply or the end of the work wakes the actor.
+      if (this.#isWorking || this.#writes.isFull || this.#extenderQueue.isFull) return
       this.observer?.searching()
       const decision = this.#core.next(nowMs)
       if (decision === undefined) break
       cost += costPerPod + decision.visited
       this.#execute(decision)
+      if (this.#cpu !== undefined) this.#ctx.run(this.#work(this.#cpu, decision.visited))
     }
     this.#setTimer(nowMs)
+  }
+
+  *#work(cpu: Cpu, nodeCount: number): Flow<void> {
+    this.#isWorking = true
+    yield* cpu.spend(costMs(prices.schedulePod) + costMs(prices.scheduleNode, undefined, nodeCount))
+    this.#isWorking = false
   }
 
   handleDueTimer(): void {

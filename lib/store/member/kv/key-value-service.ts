@@ -11,6 +11,7 @@ import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type { BodyOf, ContextFor, ReadonlyContext, ResponseTo, ResultFor } from '../context.js'
 import type { DiskReserve } from '../disk/disk-reserve.js'
 import type { StateMachineView } from '../state-machine.js'
+import type { WorkObserver } from '../work-observer.js'
 import { readRange, toTxnCommand, validateTxn } from './convert-requests-and-results.js'
 import type { Writes } from './writes.js'
 
@@ -22,6 +23,7 @@ interface Dependencies {
   readonly reads: Pick<LinearizableReads, 'confirmKeyRead' | 'hasCaughtUp'>
   readonly writes: Pick<Writes, 'submit'>
   readonly reserve: Pick<DiskReserve, 'isDiskFull'>
+  readonly work: WorkObserver | undefined
 }
 
 /** This is above the API server's own limit of 3 MiB for a request body. */
@@ -49,9 +51,10 @@ export class KeyValueService {
 
   range(ctx: ContextFor<'range'>, query: BodyOf<'range'>): ResultFor<'range'> {
     const { raft, reads } = this.#deps
-    if (query.serializable === true && reads.hasCaughtUp) return this.#readLocally(ctx, query)
+    const { from } = ctx
+    if (query.serializable === true && reads.hasCaughtUp) return this.#readLocally(ctx, from, query)
     if (this.#mustForwardRead(ctx.from)) return forwardToLeader(raft, leader => ask(leader, ctx.leftMs, 'range', query))
-    return reads.confirmKeyRead(ctx, reply => ctx.reply(reply, this.#readLocally(ctx, query)))
+    return reads.confirmKeyRead(ctx, reply => ctx.reply(reply, this.#readLocally(ctx, from, query)))
   }
 
   revision(ctx: ContextFor<'revision'>): ResultFor<'revision'> {
@@ -60,9 +63,11 @@ export class KeyValueService {
     return reads.confirmKeyRead(ctx, reply => ctx.reply(reply, { revision: stateMachine.mvcc.revision }))
   }
 
-  #readLocally(ctx: ReadonlyContext, query: BodyOf<'range'>): ResponseTo<'range'> | Rejection {
-    const { stateMachine, access } = this.#deps
-    return access.checkRead(ctx, query) ?? readRange(stateMachine.mvcc, query)
+  #readLocally(ctx: ReadonlyContext, client: string, query: BodyOf<'range'>): ResponseTo<'range'> | Rejection {
+    const { stateMachine, access, work } = this.#deps
+    const response = access.checkRead(ctx, query) ?? readRange(stateMachine.mvcc, query)
+    if ('kvs' in response) work?.read(client, response.kvs)
+    return response
   }
 
   /**

@@ -4,6 +4,7 @@
 import { mapManagerFlags } from '../../../kubernetes/manager-flags/index.js'
 import { isMap } from '../../../kubernetes/object/index.js'
 import {
+  cpusRange,
   electionTimeoutRangeMs,
   heartbeatIntervalRangeMs,
   leaderElectionRangeMs,
@@ -54,6 +55,7 @@ export const clusterOptions = {
   nodes: { type: { min: 0, max: 100 }, simulator: 'always' },
   nodeCapacity: { type: 'map', simulator: 'validated' },
   zones: { type: 'list', simulator: 'always' },
+  cpus: { type: cpusRange, simulator: 'always' },
   stores: { type: { min: 1, max: 7 }, simulator: 'always' },
   apiservers: { type: { min: 1, max: 3 }, simulator: 'always' },
   controllerManagers: { type: { min: 0, max: 3 }, simulator: 'always' },

@@ -219,6 +219,11 @@ export class CacheEntry implements Selectable {
     return this.#rawBytes.length
   }
 
+  /** The size of the object as JSON, whether or not it is packed. */
+  get jsonBytes(): number {
+    return this.#isPacked ? unpackedLength(this.#rawBytes) : this.#rawBytes.length
+  }
+
   /** Packs a large entry to save memory. Call this for entries that stay in the cache. */
   packIfLarge(): this {
     if (this.#isPacked || this.#rawBytes.length < packThresholdBytes) return this
