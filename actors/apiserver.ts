@@ -23,7 +23,8 @@ import {
   type ServerOptions,
   type ServerProtocol,
   type ServerTimer,
-  type ServiceRanges
+  type ServiceRanges,
+  serverMetrics
 } from '../lib/kubernetes/apiserver/index.js'
 import { type GateConfig, gatesOf } from '../lib/kubernetes/feature-gates/index.js'
 import { kindsForGates } from '../lib/kubernetes/kinds/index.js'
@@ -154,6 +155,7 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
     server.components.flowControl.slices.endBatch()
     server.recorder?.send()
   },
+  scrape: ({ server }) => serverMetrics(server.components.monitoring),
   timers: {
     bookmarks: (_ctx, { server }) => server.sendBookmarks(),
     borrowing: (_ctx, { server }) => server.components.flowControl.borrowPeriodically(),

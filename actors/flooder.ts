@@ -45,9 +45,9 @@ export const flooder: Actor<FlooderProtocol, FlooderArgs, FlooderState> = {
       const reply = ctx.defer()
       flood.onStart(problem => ctx.reply(reply, { problem }))
       return reply
-    },
-    metrics: (_ctx, { floods }) => floodMetrics([...floods.values()].map(({ meter }) => meter))
+    }
   },
+  scrape: ({ floods }) => floodMetrics([...floods.values()].map(({ meter }) => meter)),
   down: (ctx, { nodeClients }, address) => void ctx.run(nodeClients.handleExit(address))
 }
 

@@ -15,6 +15,7 @@ import {
   type ProxyMode,
   type ProxyNodeView,
   type ProxyTiming,
+  proxyMetrics,
   RuleSync,
   RuleWriter,
   type ServiceListener,
@@ -108,6 +109,7 @@ export const kubeProxy: Actor<KubeProxyProtocol, KubeProxyArgs, KubeProxyState, 
     },
     heard: (_ctx, { healthServer }, { listener, bytes }) => healthServer.respond(listener.port, bytes)
   },
+  scrape: ({ services }) => proxyMetrics(services.changeCounts),
   timers: { sync: (_ctx, { sync }) => sync.advance() },
   delays: (_ctx, { sync }) => sync.delays(),
   // The rules are computed once for each batch of watch events.

@@ -88,6 +88,7 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
     components.start()
     return state
   },
+  scrape: ({ workers }) => workers.probeMetrics.families(),
   on: {
     logs: (ctx, { containerRequests }, query) => containerRequests.streamLogs(query, () => ctx.stream()),
     exec: (_ctx, { containerRequests }, query) => containerRequests.exec(query),

@@ -1,23 +1,20 @@
 // Creates the root command, and runs it with this process's arguments.
 
-import { readFileSync } from 'node:fs'
 import { Command } from 'commander'
 import { restoreCallerEnv } from '../lib/runtime/threads/index.js'
 import { define as defineUp } from './commands/up/command-options.js'
 import { exitAfterUsage, failOnExit } from './exit-codes.js'
 import { addHelpHint, helpLayout } from './format/help.js'
 import { formatUsageError, handleOutputErrors, printError, writeError } from './output.js'
+import { readVersion } from './version.js'
 
 /** The result has only the subcommand `up`. */
 export function createProgram(): Command {
-  const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {
-    version: string
-  }
   const program = new Command('kabuki')
     .description(
       'A whole Kubernetes in one process. Start it, use it with kubectl, and break any component on purpose.'
     )
-    .version(version)
+    .version(readVersion())
     .configureOutput({ outputError: text => writeError(formatUsageError(text)) })
     .exitOverride(exitAfterUsage)
     .enablePositionalOptions()

@@ -109,7 +109,10 @@ function bundleCommand(outdir: string): Promise<Metafile> {
       ...Object.entries(lazyModules).map(([out, file]) => ({ in: file, out })),
       // The worker entry point for threads that have no bundle of their own.
       { in: 'lib/hosts/threads/worker-main.ts', out: 'worker-main' },
-      ...['cluster', 'outer', 'janitor'].map(name => ({ in: `bin/${name}-process.ts`, out: `${name}-process` })),
+      ...['cluster', 'outer', 'janitor', 'study'].map(name => ({
+        in: `bin/${name}-process.ts`,
+        out: `${name}-process`
+      })),
       { in: 'lib/testing/clock/node-preload.ts', out: 'clock-preload' },
       { in: 'lib/containers/pod-network/node/tunnel-worker.ts', out: 'tunnel-worker' },
       { in: 'lib/containers/faulty-volume/node/volume-process.ts', out: 'volume-process' },

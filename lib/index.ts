@@ -1,4 +1,4 @@
-// The entry point of the package. It exports `startCluster` with its client and checks, and `explore`.
+// The entry point of the package. It exports `startCluster` with its client and checks, `explore` and `study`.
 
 import type { ExploreOptions, ExploreReport } from './testing/explore/runner/index.js'
 
@@ -25,13 +25,17 @@ export {
   type RunOptions,
   type SettledOptions,
   type StartOptions,
+  type StudyOptions,
+  type StudyProgress,
   startCluster,
+  study,
   type Verdict,
   type Violation,
   type WatchEvent,
   type WatchOptions,
   type WhyAnswer
 } from './testing/index.js'
+export type { StudyReport } from './tools/study/report/index.js'
 
 /**
  * Injects faults to find bugs in an operator, like `kabuki explore`. Check the result with

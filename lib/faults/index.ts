@@ -57,6 +57,7 @@ export { type FaultPlan, type PlannedFault, planFaults, randomSubset } from './r
 export { readFault } from './read-fault.js'
 export { isUnknownName } from './targets/components.js'
 export { targetNamesOf } from './targets/external-nodes.js'
+export { formatSuggestions } from './targets/name-suggestions.js'
 export { resolveTargets, topologyQueryFor } from './targets/resolve.js'
 export { isLabelTarget, splitRole, tryParseTarget } from './targets/syntax.js'
 export {

@@ -6,7 +6,13 @@
 import { camelCase, catalogue, faultOptionsOf, targetParametersOf } from '../../lib/faults/index.js'
 import { controllersMax } from '../../lib/kubernetes/topology/index.js'
 import { clusterOptions, durationRangesMs } from '../../lib/tools/chaos/experiment/cluster-options.js'
-import { assertionsMax, floodCounts, probesMax, stepsMax } from '../../lib/tools/chaos/experiment/experiment.js'
+import {
+  assertionsMax,
+  floodCounts,
+  probesMax,
+  seriesMax,
+  stepsMax
+} from '../../lib/tools/chaos/experiment/experiment.js'
 import { tolerableAnomalies } from '../../lib/tools/chaos/experiment/workload/checks/anomalies.js'
 import { clientsMax } from '../../lib/tools/chaos/experiment/workload/workload-parser.js'
 import { percentiles, serviceEntries } from '../../lib/tools/chaos/probe/index.js'
@@ -244,6 +250,16 @@ const definitions = {
   ...Object.fromEntries(catalogue.map(kind => [`fault-${kind.name}`, faultSchema(kind)]))
 }
 
+const metricFields = {
+  metric: text('The name of a metric, such as apiserver_request_total.'),
+  parts: conditionFields.parts,
+  labels: described('Selects samples. A value can be a pattern such as 5*, or a list.', {
+    type: 'object',
+    additionalProperties: oneOrList({ type: ['string', 'number', 'boolean'] })
+  }),
+  quantile: described('Of a histogram. Default: its mean.', { type: 'number', exclusiveMinimum: 0, maximum: 1 })
+}
+
 const fileFields = {
   $schema: { type: 'string' },
   question: text('The heading of the report.'),
@@ -280,6 +296,11 @@ const fileFields = {
   workload: described('Clients that write and read, and whose history is checked.', {
     ...object(workloadFields, ['image', 'check']),
     oneOf: [{ required: ['client'] }, { required: ['write', 'read'] }]
+  }),
+  series: described('What is recorded once a second, by name.', {
+    type: 'object',
+    maxProperties: seriesMax,
+    additionalProperties: { anyOf: [ref('condition'), object(metricFields, ['metric'])] }
   }),
   always: described(
     'Conditions that must hold from the first step to the end.',

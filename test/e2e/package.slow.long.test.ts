@@ -129,7 +129,8 @@ t.test('a short script can start, use, check, reset and stop a cluster', async t
 })
 
 t.test('the type declarations compile with only the Node types installed', async t => {
-  const text = `import { ApiError, startCluster } from 'kabuki'
+  const text = `import { ApiError, startCluster, study } from 'kabuki'
+    export const median: number | null | undefined = (await study('a.yaml', { seeds: 1 })).variants[0]?.series.a?.median[0]
     await using cluster = await startCluster({ nodes: 2 })
     const [made] = await cluster.client.apply('kind: ConfigMap')
     await cluster.client.until({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' } }, pod => pod?.status?.phase === 'Running')

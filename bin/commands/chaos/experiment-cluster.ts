@@ -8,7 +8,8 @@ import {
   type ClusterOptionName,
   type Experiment,
   ExperimentError,
-  formatProblemAt
+  formatProblemAt,
+  recordsMetrics
 } from '../../../lib/tools/chaos/experiment/index.js'
 import type { TargetCluster } from '../../../lib/tools/chaos/runner/index.js'
 import { describeError } from '../../output.js'
@@ -30,7 +31,9 @@ export async function validateCluster(experiment: Experiment): Promise<ClusterOp
 
 export async function startExperimentCluster(experiment: Experiment, options: TargetOptions): Promise<TargetCluster> {
   await validateCluster(experiment)
-  return startTarget(startOptionsOf(experiment), options)
+  const config = startOptionsOf(experiment)
+  const metered = recordsMetrics(experiment) && { flags: [...(config.flags ?? []), '--metered'] }
+  return startTarget({ ...config, ...metered }, options)
 }
 
 /** Paths are relative to the experiment. */

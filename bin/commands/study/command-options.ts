@@ -6,10 +6,12 @@ import { collect, integerParser, parseFilePath } from '../../arguments.js'
 const seedsMax = 100_000
 const jobsMax = 64
 
-export const define = (command: Command): void =>
-  void command
-    .argument('<file>', 'an experiment, which can have `vary` and `measure` (docs/reference/studies.md)', parseFilePath)
-    .argument('[other]', 'a second experiment to compare it with', parseFilePath)
+const collectFilePath = (text: string, earlier: readonly string[] = []): string[] => [...earlier, parseFilePath(text)]
+
+export const addOptions = (command: Command): Command =>
+  command
+    .argument('<file>', 'an experiment, or results saved with -o json (docs/reference/studies.md)', parseFilePath)
+    .argument('[others...]', 'a second experiment to compare it with, or more saved results to join', collectFilePath)
     .option(
       '--without <step>',
       'compare it with runs that leave out the step with this name or number; can be repeated',
@@ -30,5 +32,13 @@ export const define = (command: Command): void =>
     .option('--allow-host-access', 'let `cluster` use this machine’s files and ports, and outside addresses')
     .option('--html <file>', 'write a page with plots', parseFilePath)
     .option('--out <directory>', 'where --threads saves traces; default: .kabuki/study', parseFilePath)
-    .addOption(new Option('-o, --output <format>', 'output format').choices(['text', 'json', 'csv']).default('text'))
-    .action(async (file, other, options) => (await import('./study.js')).study({ file, other }, options))
+    .addOption(
+      new Option('-o, --output <format>', 'output format')
+        .choices(['text', 'json', 'csv', 'series-csv'])
+        .default('text')
+    )
+
+export const define = (command: Command): void =>
+  void addOptions(command).action(async (file, others, options) =>
+    (await import('./study.js')).study([file, ...others], options)
+  )

@@ -35,7 +35,8 @@ export async function createSimulatorHost(
   return {
     jobs: pool.threads,
     writeErrors: [],
-    run: ({ experiment: _, ...variant }, seed) => pool.run({ module, seed, order: variant satisfies VariantSource }),
+    run: ({ experiment: _, ...variant }, seed, onProgress) =>
+      pool.run({ module, seed, order: variant satisfies VariantSource }, onProgress),
     commandOf: playgroundCommandOf,
     stop: () => pool.close()
   }

@@ -6,9 +6,11 @@ import * as path from 'node:path'
 import { quoteShellArg } from '../../../lib/hosts/threads/index.js'
 import { ignoreFolder, makeStateFolder } from '../../../lib/runtime/platform/index.js'
 import type { StartOptions } from '../../../lib/testing/index.js'
-import { experimentName, rejectHostAccess } from '../../../lib/tools/chaos/experiment/index.js'
+import { type ExperimentCheck, experimentName, rejectHostAccess } from '../../../lib/tools/chaos/experiment/index.js'
 import { controlsOf, runOnThreads, type TargetCluster } from '../../../lib/tools/chaos/runner/index.js'
 import {
+  describeActivity,
+  type RunProgress,
   type RunSummary,
   rejectIgnoredOptions,
   type Study,
@@ -73,13 +75,15 @@ class ThreadsHost implements StudyHost {
     this.#results = new StudyResults(study)
   }
 
-  async run(variant: Variant, seed: number): Promise<RunSummary> {
+  async run(variant: Variant, seed: number, listener: (progress: RunProgress) => void): Promise<RunSummary> {
     const { experiment } = variant
     const signal = AbortSignal.any([this.#signal]) // The cluster's listeners are then collected with it.
     const target = await startExperimentCluster(experiment, { seed, signal })
     try {
       const directory = path.dirname(experiment.file)
-      const options = { ...controlsOf(target, this.#signal), directory, seed, onProgress: () => undefined }
+      const onProgress = (activity: string, checks: readonly ExperimentCheck[]): void =>
+        listener({ activity: describeActivity(activity, checks) })
+      const options = { ...controlsOf(target, this.#signal), directory, seed, onProgress }
       const report = await runOnThreads(experiment, options)
       const crashes = (await target.call({ method: 'crashes', params: {} })) as Crashes
       const summary =

@@ -91,6 +91,7 @@ function addClusterOptions(up: Command): void {
       'serve the control plane’s metrics and health checks, on four ports per machine starting with this one',
       port
     )
+    .addOption(new Option('--metered', 'measure the control plane for the `series` of an experiment').hideHelp())
     .addOption(
       new Option('--timing <name>', 'quick lifts Kubernetes’ rate limits, and shortens its timeouts and back-offs')
         .choices(timingNames)

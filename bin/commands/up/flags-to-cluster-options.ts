@@ -46,6 +46,7 @@ export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions, Give
   readonly etcdPort?: number
   readonly etcdInsecure?: boolean
   readonly metricsPort?: number
+  readonly metered?: boolean
   readonly ephemeral?: boolean
   readonly seed?: number
   readonly timeScale: number
@@ -171,6 +172,7 @@ const basicOptionsOf = (options: UpOptions): ClusterOptions => ({
   ...(options.etcdPort === undefined
     ? {}
     : { etcdPort: options.etcdPort, etcdInsecure: options.etcdInsecure === true }),
+  ...(options.metered === true && { isMetered: true }),
   ...(options.metricsPort === undefined ? {} : { metricsPort: options.metricsPort }),
   ...(options.kubernetesVersion === undefined ? {} : { kubernetesVersion: options.kubernetesVersion }),
   ...(options.featureGates === undefined ? {} : { featureGates: options.featureGates }),

@@ -237,10 +237,11 @@ function startRuntime(
   options: ClusterOptions,
   metadata: ClusterFacts
 ): Promise<ClusterRuntime> {
+  const isMetered = config.metricsPort > 0 || options.isMetered === true
   return ClusterRuntime.start({
     dataDir,
-    catalogUrl: options.catalogUrl ?? (config.metricsPort > 0 ? monitoredCatalogUrl : catalogUrl),
-    workerUrl: options.workerUrl ?? (actor => workerUrl(actor, config)),
+    catalogUrl: options.catalogUrl ?? (isMetered ? monitoredCatalogUrl : catalogUrl),
+    workerUrl: options.workerUrl ?? (actor => workerUrl(actor, { ...config, isMetered })),
     heapLimitsOf: actor => heapLimitsOf(config, actor),
     clusterMs: resumeClusterMs(metadata, Date.now()),
     scale: options.timeScale ?? 1,

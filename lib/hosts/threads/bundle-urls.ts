@@ -8,13 +8,15 @@ const bundle = import.meta.url.includes('/bundle/') ? './' : '../../../bundle/'
 export const clusterProcessUrl = new URL(`${bundle}cluster-process.js`, import.meta.url)
 /** The script that `startCluster` runs first if the cluster has real containers. */
 export const outerProcessUrl = new URL(`${bundle}outer-process.js`, import.meta.url)
+/** The script that `study` runs as a child process. */
+export const studyProcessUrl = new URL(`${bundle}study-process.js`, import.meta.url)
 export const janitorUrl = new URL(`${bundle}janitor-process.js`, import.meta.url)
 /** The module that a Node program preloads to follow the cluster's clock. */
 export const clockPreloadUrl = new URL(`${bundle}clock-preload.js`, import.meta.url)
 /** The script that relays the connections of an isolated program. */
 export const programRelayUrl = new URL(`${bundle}program-relay.js`, import.meta.url)
 export const catalogUrl = new URL(`${bundle}catalog.js`, import.meta.url).href
-/** The catalog of a cluster with `--metrics-port`. */
+/** The catalog of a cluster whose control plane measures its work. */
 export const monitoredCatalogUrl = new URL(`${bundle}monitored-catalog.js`, import.meta.url).href
 
 /**
@@ -33,7 +35,7 @@ export const sharedBundles = {
   'control-plane': ['store', 'apiserver', 'controller-manager', 'controller']
 } as const
 
-type Layout = Partial<Pick<ClusterConfig, 'threads' | 'nodeThreads' | 'runtime' | 'metricsPort'>>
+type Layout = Partial<Pick<ClusterConfig, 'threads' | 'nodeThreads' | 'runtime'>> & { readonly isMetered?: boolean }
 
 /** Returns the bundle of a thread that starts for this actor. It also holds the actors that will share the thread. */
 export function bundleOf(actor: string, { threads, nodeThreads, runtime }: Layout): string {
@@ -46,9 +48,9 @@ export function bundleOf(actor: string, { threads, nodeThreads, runtime }: Layou
   return actor === 'controller' ? 'controller-manager' : actor
 }
 
-/** No bundle holds an actor named `name:URL`, which comes from a user's module, or the code that serves metrics. */
-const needsCatalog = (actor: string, { metricsPort = 0 }: Layout): boolean =>
-  actor.includes(':') || (metricsPort > 0 && (isMonitoredActor(actor) || actor === 'controller'))
+/** No bundle holds an actor named `name:URL`, which comes from a user's module, or the code that measures. */
+const needsCatalog = (actor: string, { isMetered = false }: Layout): boolean =>
+  actor.includes(':') || (isMetered && (isMonitoredActor(actor) || actor === 'controller'))
 
 export const workerUrl = (actor: string, layout: Layout = {}): string =>
   new URL(

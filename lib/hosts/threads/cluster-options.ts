@@ -25,6 +25,8 @@ export interface ClusterOptions extends Partial<ClusterConfig> {
   readonly timeScale?: number
   /** Record the requests that the API serves. */
   readonly keepsHistory?: boolean
+  /** Measure what `metricsPort` would serve, for the `series` of an experiment. */
+  readonly isMetered?: boolean
   /** Run the control plane and the kubelets in the main thread, where faults cannot kill or pause them. */
   readonly usesMainThread?: boolean
   /** Treat the user's images as mocks, and simulate everything else in a pod. */

@@ -10,7 +10,8 @@ export {
   clusterProcessUrl,
   outerProcessUrl,
   programRelayUrl,
-  sharedBundles
+  sharedBundles,
+  studyProcessUrl
 } from './bundle-urls.js'
 export { Cluster, ClusterStopped } from './cluster.js'
 export type { ClusterOptions } from './cluster-options.js'

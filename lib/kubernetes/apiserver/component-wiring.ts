@@ -145,6 +145,7 @@ export function createComponents(ctx: ServerContext, options: ServerOptions) {
     keyedQueue,
     joins,
     expiry,
+    monitoring,
     shutdown
   }
 }

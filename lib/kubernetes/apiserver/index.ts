@@ -15,6 +15,7 @@ export type {
   RecordedRequest,
   RequestAttributes
 } from './context/request-history-entry.js'
+export { serverMetrics } from './monitoring/metrics.js'
 export type { ApiserverSettings, ServerOptions } from './options.js'
 export type { ConfiguredServer } from './remote/kubeconfig-webhook-client.js'
 export { ApiServer } from './server.js'

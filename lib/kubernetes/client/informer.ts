@@ -19,6 +19,7 @@
 // There is no bound on staleness: a disconnected informer keeps serving its cached objects.
 
 import {
+  type CacheArrival,
   connectionLost,
   type Flow,
   type FlowHandle,
@@ -102,6 +103,7 @@ interface WatchEnd {
 
 /** As in client-go, a watch without events has failed if it ends sooner than this. */
 const watchMsMin = 1_000
+const arrivalsMax = 16
 const listTimeoutMs = 60_000
 /** As in client-go, a watch lasts 5 to 10 minutes, so that watches are periodically rebalanced across API servers. */
 const watchSecondsMin = 300
@@ -134,7 +136,7 @@ export class Informer<T extends ApiObject> {
   #listed = false
   #needsList = true
   #changedRevision = '' // The revision of the last event that was no bookmark.
-  #changedAtMs = 0
+  readonly #arrivals: CacheArrival[] = []
   #isRevisionUnavailable = false // Whether the server could not list at `#revision`.
   #failure: InformerFailure | undefined
   #watchedServer: ApiRef | undefined
@@ -219,11 +221,17 @@ export class Informer<T extends ApiObject> {
       selector: selectors.filter(selector => selector !== undefined).join(','),
       revision: Number(this.#revision),
       changedRevision: Number(this.#changedRevision),
-      changedAtMs: this.#changedAtMs,
+      arrivals: [...this.#arrivals],
       objects: this.#store.size,
       apiserver: this.#watchedServer,
       error: this.#failure?.error.message
     })
+  }
+
+  #recordArrival(): void {
+    const from = this.#arrivals.at(-1)?.to ?? 0
+    this.#arrivals.push({ from, to: Number(this.#revision), atMs: this.#ctx.clusterMs })
+    if (this.#arrivals.length > arrivalsMax) this.#arrivals.shift()
   }
 
   #attributeTo({ metadata }: T): void {
@@ -331,6 +339,7 @@ export class Informer<T extends ApiObject> {
     for (const item of items) this.#addOrUpdate(objectKey(item.metadata), item, !this.#listed, true)
     this.#ctx.attribution = unattributed
     this.#revision = revision
+    this.#recordArrival()
     for (const handler of this.#handlers) handler.listed?.()
     if (this.#listed) return
     this.#listed = true
@@ -418,7 +427,7 @@ export class Informer<T extends ApiObject> {
       if (revision !== undefined) this.#revision = revision
       if (type === 'BOOKMARK') continue
       this.#changedRevision = this.#revision
-      this.#changedAtMs = this.#ctx.clusterMs
+      this.#recordArrival()
     }
     return undefined
   }

@@ -1,6 +1,5 @@
 // Defines what a host tells the flooder actor, and what that actor reports.
 
-import type { MetricFamily } from '../../runtime/std/index.js'
 import type { Resource } from '../client/index.js'
 
 export type FloodVerb = 'get' | 'list' | 'watch' | 'create' | 'update' | 'patch'
@@ -65,5 +64,4 @@ export interface FlooderProtocol {
   setFaults(request: { readonly faults: FloodPlan | undefined }): void
   /** Replies once the flood sends requests, or with the reason why it cannot. It rejects an unknown ID. */
   awaitStart(flood: { readonly id: string }): { readonly problem?: string | undefined }
-  metrics(): readonly MetricFamily[]
 }

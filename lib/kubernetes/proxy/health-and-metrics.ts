@@ -16,8 +16,7 @@ export interface ProxyStatus {
   readonly nowMs: number // The time in milliseconds since the Unix epoch.
   /** Whether the node should get external connections. It is evaluated only for `/healthz`. */
   readonly isEligible: boolean
-  readonly serviceChanges: number
-  readonly endpointChanges: number
+  readonly changes: { readonly services: number; readonly endpoints: number }
 }
 
 const plainTextHeaders = { 'Content-Type': 'text/plain; charset=utf-8' }
@@ -54,7 +53,7 @@ const handlers: Readonly<Record<keyof typeof statusPorts, Readonly<Record<string
     '/healthz': () => rawHttpResponse('200 OK', plainTextHeaders, 'ok'),
     '/proxyMode': ({ mode }) => rawHttpResponse('200 OK', plainTextHeaders, mode.replace(/-.*/, '')),
     '/metrics': status =>
-      rawHttpResponse('200 OK', { 'Content-Type': prometheusContentType }, formatFamilies(familiesOf(status)))
+      rawHttpResponse('200 OK', { 'Content-Type': prometheusContentType }, formatFamilies(proxyMetrics(status.changes)))
   }
 }
 
@@ -71,7 +70,7 @@ const times = ({ nowMs }: ProxyStatus): object => ({
   currentTime: formatMicroTime(nowMs)
 })
 
-function familiesOf({ serviceChanges, endpointChanges }: ProxyStatus): MetricFamily[] {
+export function proxyMetrics({ services, endpoints }: ProxyStatus['changes']): MetricFamily[] {
   const family = (type: MetricFamily['type'], name: string, help: string, value: number): MetricFamily => ({
     name: `kubeproxy_sync_proxy_rules_${name}`,
     type,
@@ -79,8 +78,8 @@ function familiesOf({ serviceChanges, endpointChanges }: ProxyStatus): MetricFam
     samples: [{ labels: {}, value }]
   })
   return [
-    family('counter', 'service_changes_total', 'Changes of services that the proxy has seen.', serviceChanges),
-    family('counter', 'endpoint_changes_total', 'Changes of endpoints that the proxy has seen.', endpointChanges),
+    family('counter', 'service_changes_total', 'Changes of services that the proxy has seen.', services),
+    family('counter', 'endpoint_changes_total', 'Changes of endpoints that the proxy has seen.', endpoints),
     family('gauge', 'service_changes_pending', 'Changes of services that have no effect yet.', 0),
     family('gauge', 'endpoint_changes_pending', 'Changes of endpoints that have no effect yet.', 0)
   ]

@@ -61,8 +61,7 @@ export class ProxyHealthServer {
       nowMs: ctx.clusterMs,
       // If the Node cannot be read, it is assumed to be still eligible for traffic.
       isEligible: result === undefined || !result.ok || isEligible(result.value),
-      serviceChanges: services.changeCounts.services,
-      endpointChanges: services.changeCounts.endpoints
+      changes: services.changeCounts
     })
   }
 }

@@ -5,7 +5,14 @@ export { resolveClusterName, serviceOf, shouldForward } from './cluster-dns.js'
 export { DecisionLog, explainRules, type ProxyDecision, type ProxyExplanation } from './decision-log.js'
 export { ListenerGate } from './delay-listening-until-pod-listens.js'
 export { formatPortMove } from './describe-remapped-service-port.js'
-export { isEligible, type ProxyStatus, pathOf, proxyStatusResponse, statusPorts } from './health-and-metrics.js'
+export {
+  isEligible,
+  type ProxyStatus,
+  pathOf,
+  proxyMetrics,
+  proxyStatusResponse,
+  statusPorts
+} from './health-and-metrics.js'
 export { healthPortOf, serviceHealthResponse } from './health-check-node-port.js'
 export { ProxyHealthServer } from './health-server.js'
 export { IsolatedClients } from './isolated-client-dns.js'

@@ -10,9 +10,9 @@ import type { ClusterEnvironment } from './settings-provided-by-host.js'
 export const monitoredActors = ['store', 'apiserver', 'controller-manager', 'scheduler'] as const
 export type MonitoredActor = (typeof monitoredActors)[number]
 
-/** The arguments that each of these components gets in addition to its own. */
+/** The arguments that each of these components gets in addition to its own, if it serves its metrics. */
 export interface MetricsArgs {
-  readonly metrics: { readonly firstPort: number; readonly tls: ClusterEnvironment['tls'] }
+  readonly metrics?: { readonly firstPort: number; readonly tls: ClusterEnvironment['tls'] }
 }
 
 export const isMonitoredActor = (actor: string): actor is MonitoredActor =>

@@ -2,7 +2,10 @@
 
 import type { ApiRequest, ApiResponse } from '../../kubernetes/client/index.js'
 import { type ActorMeter, type MeteredMessage, machineOf } from '../../runtime/actor/index.js'
-import { CounterVector, type MetricSample } from '../../runtime/std/index.js'
+import { CounterVector, counterFamily, type MetricFamily, type MetricSample } from '../../runtime/std/index.js'
+
+export const apiRequestFamily = (samples: readonly MetricSample[]): MetricFamily =>
+  counterFamily('rest_client_requests_total', 'Requests to the API servers, by their result.', samples)
 
 export class ApiRequestMeter implements ActorMeter {
   /** The requests that wait for a response, by ID. The actor cancels a request that times out, so none stays here. */

@@ -9,5 +9,7 @@ import { type Extensible, extendActor } from './extend-actor.js'
 
 export const monitoredApiServer = <S extends object>(apiserver: Extensible<S>): Extensible<S, MetricsArgs> =>
   extendActor<MetricsArgs, S, unknown>(apiserver, {
-    init: (ctx, _state, { metrics }) => ctx.run(listenForScrapes(ctx, metrics.firstPort, { tls: metrics.tls }))
+    init(ctx, _state, { metrics }) {
+      if (metrics !== undefined) ctx.run(listenForScrapes(ctx, metrics.firstPort, { tls: metrics.tls }))
+    }
   })

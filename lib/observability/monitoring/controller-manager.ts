@@ -7,10 +7,16 @@ import { httpPort } from '../../io/http/index.js'
 import type { ControllerOptions, LeaderElectedControllers, ScopeState } from '../../kubernetes/controllers/index.js'
 import { ask, type Flow, type Ref } from '../../runtime/actor/index.js'
 import { CounterVector, getOwn, type MetricFamily } from '../../runtime/std/index.js'
-import { ApiRequestMeter } from './api-request-meter.js'
-import { type Endpoint, endpointHandlers } from './endpoint.js'
+import { ApiRequestMeter, apiRequestFamily } from './api-request-meter.js'
+import { endpointHandlers } from './endpoint.js'
 import { type AnyContext, type Extensible, extendActor } from './extend-actor.js'
-import { type ComponentMetrics, type SecureEndpointArgs, startSecureEndpoint } from './secure-endpoint.js'
+import {
+  type ComponentMetrics,
+  type ElectedMonitor,
+  electedFamilies,
+  type SecureEndpointArgs,
+  startSecureEndpoint
+} from './secure-endpoint.js'
 import { WorkQueueMeter } from './work-queue-meter.js'
 
 interface MeasuredController {
@@ -69,17 +75,14 @@ export const monitoredController = <A extends { readonly name: string }>(
         apiRequests: requests.samples()
       })
     },
-    meter: ({ requests }) => requests
+    meter: ({ requests }) => requests,
+    scrape: ({ requests, queues }) => [...queues.families(), apiRequestFamily(requests.samples())]
   })
 
 export const monitoredControllerManager = (
   manager: Extensible<LeaderElectedControllers>
 ): Extensible<LeaderElectedControllers, ManagerArgs> =>
-  extendActor<
-    ManagerArgs,
-    LeaderElectedControllers,
-    { readonly endpoint: Endpoint; readonly requests: ApiRequestMeter }
-  >(manager, {
+  extendActor<ManagerArgs, LeaderElectedControllers, ElectedMonitor>(manager, {
     ports: [httpPort],
     init(ctx, controllers, args) {
       const requests = new ApiRequestMeter()
@@ -98,6 +101,7 @@ export const monitoredControllerManager = (
       }
       return {
         requests,
+        scrape: () => electedFamilies(controllers.election, { families: [], apiRequests: requests.samples() }),
         endpoint: startSecureEndpoint(ctx, args, {
           election: controllers.election,
           gates: args.options?.gates,
@@ -106,7 +110,8 @@ export const monitoredControllerManager = (
       }
     },
     on: endpointHandlers,
-    meter: ({ requests }) => requests
+    meter: ({ requests }) => requests,
+    scrape: ({ scrape }) => scrape()
   })
 
 function* measureControllers(ctx: AnyContext, addresses: readonly string[]): Flow<Map<string, ComponentMetrics>> {

@@ -96,12 +96,12 @@ export class Endpoint {
 }
 
 interface HasEndpoint {
-  readonly endpoint: Endpoint
+  readonly endpoint: Endpoint | undefined
 }
 
 /** The handlers of the http port's messages. No response is streamed, so none can stall. */
 export const endpointHandlers = {
-  httpRequest: (_ctx: unknown, { endpoint }: HasEndpoint, request: HttpRequest) => endpoint.handleRequest(request),
+  httpRequest: (_ctx: unknown, { endpoint }: HasEndpoint, request: HttpRequest) => endpoint?.handleRequest(request),
   httpClosed: (_ctx: unknown, { endpoint }: HasEndpoint, { id }: { readonly id: number }) =>
-    endpoint.handleDisconnect(id)
+    endpoint?.handleDisconnect(id)
 }

@@ -2,8 +2,11 @@
 //
 // The result is still one actor, with one mailbox and one incarnation. So its endpoint closes when it dies, and does
 // not respond while it is paused or waits for its disk.
+//
+// An actor without the argument `metrics` only measures. It then has no endpoint, and sends no further message.
 
 import type { Actor, ActorMeter, Context, HandlerContext, PortKind } from '../../runtime/actor/index.js'
+import type { MetricFamily } from '../../runtime/std/index.js'
 
 export type AnyContext = Context<any, string>
 
@@ -24,13 +27,14 @@ export interface Extension<A, S, E> {
   /** Runs after the actor's own `settled`. */
   readonly settled?: (added: E) => void
   readonly meter?: (added: E) => ActorMeter
+  readonly scrape?: (added: E) => readonly MetricFamily[]
 }
 
 export function extendActor<A, S extends object, E>(
   actor: Extensible<S>,
   extension: Extension<A, S, E>
 ): Extensible<S, A> {
-  const { ports = [], on = {}, timers = {}, settled, meter } = extension
+  const { ports = [], on = {}, timers = {}, settled, meter, scrape } = extension
   // The actor's own handlers receive their state unchanged, so the added state is kept beside it.
   const addedByState = new WeakMap<S, E>()
   const addedTo = (state: S): E => addedByState.get(state) as E
@@ -52,10 +56,13 @@ export function extendActor<A, S extends object, E>(
     },
     on: { ...actor.on, ...adapt(on) },
     timers: { ...actor.timers, ...adapt(timers) },
-    settled(ctx, state) {
-      actor.settled?.(ctx, state)
-      settled?.(addedTo(state))
-    },
+    ...(settled && {
+      settled(ctx: AnyContext, state: S) {
+        actor.settled?.(ctx, state)
+        settled(addedTo(state))
+      }
+    }),
+    ...(scrape && { scrape: (state: S) => scrape(addedTo(state)) }),
     ...(meter && { meter: (state: S) => meter(addedTo(state)) })
   }
 }

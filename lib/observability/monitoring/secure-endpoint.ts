@@ -6,7 +6,8 @@ import { ApiClient, type ApiRef, type LeaderElector } from '../../kubernetes/cli
 import { buildInfoMetric, type GateConfig, gatesOf } from '../../kubernetes/feature-gates/index.js'
 import type { MetricsArgs } from '../../kubernetes/topology/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
-import { counterFamily, gaugeFamily, type MetricFamily, type MetricSample } from '../../runtime/std/index.js'
+import { gaugeFamily, type MetricFamily, type MetricSample } from '../../runtime/std/index.js'
+import { type ApiRequestMeter, apiRequestFamily } from './api-request-meter.js'
 import { DelegatedAuth } from './delegated-auth.js'
 import { Endpoint, type EndpointResponse, listenForScrapes, metricsResponse, parseTarget } from './endpoint.js'
 import type { AnyContext } from './extend-actor.js'
@@ -36,8 +37,9 @@ export function startSecureEndpoint(
   ctx: AnyContext,
   { apiservers, metrics }: SecureEndpointArgs,
   component: ElectedComponent
-): Endpoint {
+): Endpoint | undefined {
   const { election, readiness } = component
+  if (metrics === undefined) return undefined
   const auth = new DelegatedAuth(ctx, new ApiClient(ctx, { apiservers }))
   const leaderElection: HealthCheck = () =>
     election.overdueMs > overdueMsMax
@@ -58,12 +60,25 @@ export function startSecureEndpoint(
 
 function* serveMetrics({ election, gates, measure }: ElectedComponent): Flow<EndpointResponse> {
   const measuring = measure()
-  const { families, apiRequests } = 'next' in measuring ? yield* measuring : measuring
+  const measured = 'next' in measuring ? yield* measuring : measuring
+  return metricsResponse([...electedFamilies(election, measured), buildInfoMetric(gatesOf(gates))])
+}
+
+export function electedFamilies(
+  election: ElectedComponent['election'],
+  { families, apiRequests }: ComponentMetrics
+): MetricFamily[] {
   const leadership = { labels: { name: election.leaseName }, value: Number(election.leading) }
-  return metricsResponse([
+  return [
     ...families,
     gaugeFamily('leader_election_master_status', 'Whether this instance holds the Lease.', [leadership]),
-    counterFamily('rest_client_requests_total', 'Requests to the API servers, by their result.', apiRequests),
-    buildInfoMetric(gatesOf(gates))
-  ])
+    apiRequestFamily(apiRequests)
+  ]
+}
+
+/** What the scheduler and the controller manager add to their state. */
+export interface ElectedMonitor {
+  readonly endpoint: Endpoint | undefined
+  readonly requests: ApiRequestMeter
+  scrape(): MetricFamily[]
 }

@@ -45,8 +45,10 @@ export const monitoredStore = <S extends StoreState>(store: Extensible<S>): Exte
   extendActor<MetricsArgs, S, StoreMonitor>(store, {
     ports: [httpPort],
     init(ctx, state, { metrics }) {
-      ctx.run(listenForScrapes(ctx, metrics.firstPort))
-      ctx.timer('probe', 'monotonic', probeEveryMs)
+      if (metrics !== undefined) {
+        ctx.run(listenForScrapes(ctx, metrics.firstPort))
+        ctx.timer('probe', 'monotonic', probeEveryMs)
+      }
       return new StoreMonitor(ctx, state)
     },
     on: {
@@ -62,7 +64,11 @@ export const monitoredStore = <S extends StoreState>(store: Extensible<S>): Exte
       }
     },
     settled: monitor => monitor.observeLeader(),
-    meter: monitor => monitor
+    meter: monitor => monitor,
+    scrape(monitor) {
+      monitor.requests.expire()
+      return monitor.families()
+    }
   })
 
 class StoreMonitor implements ActorMeter {
@@ -129,7 +135,8 @@ class StoreMonitor implements ActorMeter {
   }
 
   *#serve({ path: target }: HttpRequest): Flow<EndpointResponse> {
-    if (parseTarget(target).path === '/metrics') return metricsResponse(this.#families())
+    if (parseTarget(target).path === '/metrics')
+      return metricsResponse([...this.families(), ...this.#prober.families()])
     return yield* serveStoreHealth(
       { status: this.#state.member?.status.current(this.#ctx), read: () => this.#read() },
       target
@@ -141,7 +148,8 @@ class StoreMonitor implements ActorMeter {
     return read.ok ? undefined : grpcStatusOf(read.error).text
   }
 
-  #families(): MetricFamily[] {
+  /** These leave out the metrics of the probes, which only a member with an endpoint sends. */
+  families(): MetricFamily[] {
     const { config, member } = this.#state
     const status = member?.status.current(this.#ctx)
     // A recovering member has no value for what is in its log or its keyspace.
@@ -203,8 +211,7 @@ class StoreMonitor implements ActorMeter {
         'How long it took to write and sync the log.',
         this.#syncs.samples({})
       ),
-      ...this.requests.families(),
-      ...this.#prober.families()
+      ...this.requests.families()
     ]
   }
 }

@@ -7,6 +7,7 @@
 //
 // See docs/internals/actor-model.md for what is and is not guaranteed about ordering, delivery, failures and exits.
 
+import type { MetricFamily } from '../std/index.js'
 import type { Attribution, HistoryEntry, HistoryTier } from '../trace/index.js'
 import type { ActorMeter } from './actor-meter.js'
 import type { Inspector } from './inspection.js'
@@ -282,6 +283,8 @@ export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
    * Returns the meter that the host tells of this incarnation's messages and saves. It is called once, after `init`.
    */
   readonly meter?: (state: S) => ActorMeter
+  /** Returns the metrics that an experiment's `series` can record. It is called between turns, and has no effects. */
+  readonly scrape?: (state: S) => readonly MetricFamily[]
   /** Called just before the actor is paused, unless its whole thread is. */
   readonly pausing?: (ctx: Context<P, T>, state: S) => void
   /** Called when the actor is asked to stop. It can still send messages and save. */

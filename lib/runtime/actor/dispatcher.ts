@@ -27,6 +27,7 @@ import { exitNotifications } from './exit-notifications.js'
 import { ActivityInspector } from './idle-detection.js'
 import { type ActorInspection, inspectActor } from './inspection.js'
 import { MachineClocks } from './machine-clock.js'
+import { type ActorScrape, scrapeActors } from './scrape.js'
 
 const turnsPerSlice = 64 // An actor yields to the next actor of the thread after this many turns.
 // After this many rounds, `settle` returns so that messages from other threads can be handled.
@@ -242,6 +243,10 @@ export class Dispatcher implements RouterOwner {
 
   metrics(): ActorMetrics[] {
     return [...this.#actors.values()].map(entry => entry.metrics)
+  }
+
+  scrape(names: readonly string[]): ActorScrape[] {
+    return scrapeActors(this.#actors.values(), names)
   }
 
   /** Returns what an actor is doing, or undefined if there is no such actor. Call this only between turns. */

@@ -2,6 +2,7 @@
 //
 // All envelopes have the same fields, so the code that encodes and dispatches them sees only one V8 hidden class.
 
+import type { MetricFamily } from '../std/index.js'
 import type { HistoryEntry, HistoryTier } from '../trace/index.js'
 import type { ActorDetails, Delay, Failure } from './actor-definition.js'
 import type { ActorMeter } from './actor-meter.js'
@@ -92,6 +93,7 @@ export interface AnyActor {
   readonly delays?: (ctx: any, state: any) => readonly Delay[]
   readonly details?: (state: any) => ActorDetails
   readonly meter?: (state: any) => ActorMeter
+  readonly scrape?: (state: any) => readonly MetricFamily[]
   readonly pausing?: (ctx: any, state: any) => void
   readonly stopping?: (ctx: any, state: any, reason: string) => void
   readonly guarded?: true

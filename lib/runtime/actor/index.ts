@@ -78,7 +78,13 @@ export {
 } from './envelope.js'
 export { type Carry, FaultyLinks } from './faulty-links.js'
 export { type Activity, type BriefWait, busyActivity } from './idle-detection.js'
-export { type ActorInspection, type CacheInspection, type Inspector, inspectedItemsMax } from './inspection.js'
+export {
+  type ActorInspection,
+  type CacheArrival,
+  type CacheInspection,
+  type Inspector,
+  inspectedItemsMax
+} from './inspection.js'
 export {
   dropsAllTraffic,
   isRejecting,
@@ -122,4 +128,5 @@ export {
   restartPolicyDefault
 } from './restart-policy.js'
 export { type JoinProtocol, ParallelFlows } from './run-generators-concurrently.js'
+export type { ActorScrape } from './scrape.js'
 export { type StepLimits, shiftStepLimits, timerLengthsMs } from './step-limits.js'

@@ -26,14 +26,22 @@ export interface CacheInspection {
   readonly selector: string
   /** The revision of the last list, event or bookmark. It is 0 before the first list. */
   readonly revision: number
-  /** The revision of the last change that a watch delivered, and when that was on the cluster clock. */
+  /** The revision of the last change that a watch delivered. */
   readonly changedRevision?: number
-  readonly changedAtMs?: number
+  /** The latest lists and changes, oldest first. */
+  readonly arrivals?: readonly CacheArrival[]
   readonly objects: number
   /** The API server that serves the current watch. */
   readonly apiserver: string | undefined
   /** The last error, if the cache cannot list or watch. */
   readonly error: string | undefined
+}
+
+/** At `atMs` on the cluster clock, a cache took all changes after the revision `from`, up to `to`. */
+export interface CacheArrival {
+  readonly from: number
+  readonly to: number
+  readonly atMs: number
 }
 
 export interface TimerInspection {

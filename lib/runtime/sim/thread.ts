@@ -8,6 +8,7 @@
 import {
   type ActorFacts,
   type ActorInspection,
+  type ActorScrape,
   type AnyActor,
   Dispatcher,
   type DispatcherHost,
@@ -185,6 +186,12 @@ export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
     const inspection = this.dispatcher?.inspect(address)
     const unread = this.#inbox.count(({ envelope }) => envelope?.to === address)
     return inspection && { ...inspection, mailbox: inspection.mailbox + unread }
+  }
+
+  /** A paused thread's actors have no reading, as on worker threads. */
+  scrape(names: readonly string[]): ActorScrape[] {
+    const scrapes = this.dispatcher?.scrape(names) ?? []
+    return this.isPaused ? scrapes.map(({ address, actor }) => ({ address, actor })) : scrapes
   }
 
   /** Reschedules the thread's wakeup after one of the machine's clocks has changed. */

@@ -9,6 +9,7 @@ import type {
   ActorFacts,
   ActorInspection,
   ActorMetrics,
+  ActorScrape,
   ClockSettings,
   DispatcherCounters
 } from '../actor/index.js'
@@ -67,6 +68,7 @@ export interface ThreadControl {
   /** Reports that the child of a local actor died with a thread to which this one has no link. */
   down(address: string, reason: string): Promise<void>
   inspect(): Promise<ThreadReport>
+  scrape(names: readonly string[]): Promise<ActorScrape[]>
   inspectActor(address: string, object?: string): Promise<ActorInspection | undefined>
   setFaults(faults: NetworkFaults): Promise<void>
   setClocks(clocks: ClockSettings): Promise<void>

@@ -9,6 +9,7 @@ import { nanoid } from 'nanoid'
 import type {
   ActorFacts,
   ActorInspection,
+  ActorScrape,
   AdvancePlan,
   AnyActor,
   AskName,
@@ -180,6 +181,12 @@ export class Runtime implements ThreadDirectory {
   /** Returns what an actor is doing. Returns undefined if it is not running, or if its thread is paused or stuck. */
   async inspect(address: string, object?: string): Promise<ActorInspection | undefined> {
     return this.where.of(address)?.inspectActor(address, object)
+  }
+
+  /** Reads the metrics of all actors. Only the families with these names have their samples. */
+  async scrape(names: readonly string[]): Promise<ActorScrape[]> {
+    const scrapes = await Promise.all([...this.where.threads].map(thread => thread.scrape(names)))
+    return scrapes.flat()
   }
 
   // Directory ---------------------------------------------------------------------------------------

@@ -3,9 +3,10 @@
 // timers.
 //
 // A task names a module by URL, which each worker imports once. The module exports `runSeed`, which takes a seed and
-// the task's parameters and returns plain data.
+// the task's parameters and returns plain data. If the caller listens to its progress, a third argument reports that.
 
 import { availableParallelism } from 'node:os'
+import { parentPort } from 'node:worker_threads'
 import { Piscina } from 'piscina'
 import { withoutPreloads } from './strip-preload-options.js'
 
@@ -24,6 +25,16 @@ export interface SeedTask {
   readonly order?: unknown
 }
 
+interface PostedTask extends SeedTask {
+  /** This is present if the caller listens to the task's progress. */
+  readonly listenerId?: number
+}
+
+interface ProgressMessage {
+  readonly listenerId: number
+  readonly progress: never
+}
+
 export interface SeedFailure {
   readonly task: SeedTask
   readonly error: string
@@ -39,6 +50,8 @@ const youngHeapMbMax = 192
 export class SeedPool {
   readonly threads: number
   readonly #pool: Piscina
+  readonly #listeners = new Map<number, (progress: never) => void>()
+  #taskCount = 0
 
   constructor(options: SeedPoolOptions = {}) {
     this.threads = Math.max(1, options.threads ?? availableParallelism())
@@ -49,17 +62,22 @@ export class SeedPool {
       ...withoutPreloads(),
       resourceLimits: { maxOldGenerationSizeMb: heapMbMax, maxYoungGenerationSizeMb: youngHeapMbMax }
     })
+    this.#pool.on('message', ({ listenerId, progress }: ProgressMessage) => this.#listeners.get(listenerId)?.(progress))
   }
 
   /** Rejects if the run throws or its worker dies. */
-  async run<R>(task: SeedTask): Promise<R> {
+  async run<R>(task: SeedTask, onProgress?: (progress: never) => void): Promise<R> {
+    const listenerId = this.#taskCount++
+    if (onProgress !== undefined) this.#listeners.set(listenerId, onProgress)
     try {
-      return (await this.#pool.run(task)) as R
+      return (await this.#pool.run({ ...task, ...(onProgress && { listenerId }) } satisfies PostedTask)) as R
     } catch (error) {
       if ((error as NodeJS.ErrnoException | undefined)?.code !== 'ERR_WORKER_OUT_OF_MEMORY') throw error
       throw new Error(
         `the simulation ran out of memory (${heapMbMax} MB): make it shorter or smaller, or look for a loop that does not end in your code`
       )
+    } finally {
+      this.#listeners.delete(listenerId)
     }
   }
 
@@ -93,8 +111,9 @@ export class SeedPool {
 }
 
 /** The entry point that piscina calls in a worker. */
-export default async function runTask({ module, seed, order }: SeedTask): Promise<unknown> {
+export default async function runTask({ module, seed, order, listenerId }: PostedTask): Promise<unknown> {
   const { runSeed } = (await import(module)) as Readonly<Record<string, unknown>>
   if (typeof runSeed !== 'function') throw new TypeError(`${module} exports no function runSeed`)
-  return runSeed(seed, order)
+  if (listenerId === undefined) return runSeed(seed, order)
+  return runSeed(seed, order, (progress: unknown) => parentPort?.postMessage({ listenerId, progress }))
 }

@@ -9,6 +9,7 @@ import {
   type Activity,
   type ActorFacts,
   type ActorInspection,
+  type ActorScrape,
   busyActivity,
   type ClockSettings,
   Dispatcher,
@@ -312,6 +313,10 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
   #report(): ThreadReport {
     const { used_heap_size: heapUsedBytes, external_memory: externalBytes } = getHeapStatistics()
     return { actors: this.dispatcher.metrics(), counters: this.dispatcher.counters, heapUsedBytes, externalBytes }
+  }
+
+  async scrape(names: readonly string[]): Promise<ActorScrape[]> {
+    return this.dispatcher.scrape(names)
   }
 
   async inspectActor(address: string, object?: string): Promise<ActorInspection | undefined> {

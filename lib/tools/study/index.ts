@@ -3,6 +3,8 @@
 
 export { comparisonLines } from './comparison/comparison-text.js'
 export { joinSides } from './comparison/sides.js'
+export { type FailureRates, failureRatesOf } from './failure-rates.js'
+export { joinResults, looksLikeResults, parseResults } from './join-results.js'
 export {
   assignedTextsOf,
   describeMissing,
@@ -12,8 +14,11 @@ export {
   fieldNamesOf,
   formatStatistic,
   type Plotted,
-  plottedMeasures
+  type PlottedSeries,
+  plottedMeasures,
+  plottedSeries
 } from './measure-values.js'
+export { describeActivity, type RunProgress } from './run-progress.js'
 export { type RunSummary, summarizeCrash, summarizeRun } from './run-summary.js'
 export { holdsSecrets } from './secret-values.js'
 export {
@@ -25,13 +30,7 @@ export {
   type VariantSource,
   withFirstSeed
 } from './study.js'
-export {
-  type RunReference,
-  type Statistic,
-  type StudyReport,
-  StudyResults,
-  statisticOf,
-  statistics
-} from './study-results.js'
+export { runsMax, StudyResults } from './study-results.js'
 export { reportLines } from './text-report.js'
+export { statisticOf, statistics } from './variant-report.js'
 export { rejectIgnoredOptions } from './varied-options.js'

@@ -1,14 +1,9 @@
 // Names the variants of a report and formats their values, in the same way for the terminal and for the page.
 
 import { getOwn } from '../../runtime/std/index.js'
+import type { Distribution, SeriesReport, Statistic, StudyReport, VariantReport } from './report/index.js'
 import { formatAssigned } from './study.js'
-import {
-  type Distribution,
-  type Statistic,
-  type StudyReport,
-  statisticOf,
-  type VariantReport
-} from './study-results.js'
+import { statisticOf } from './variant-report.js'
 
 /** One measure, in each variant that has it. */
 export interface Plotted {
@@ -39,6 +34,33 @@ export function plottedMeasures({ variants }: StudyReport): Plotted[] {
     })
     return { ...measure, rows }
   })
+}
+
+/** One series, in each variant that has it. */
+export interface PlottedSeries {
+  readonly name: string
+  readonly unit: SeriesReport['unit']
+  /** The length of the longest variant. */
+  readonly lengthMs: number
+  readonly rows: readonly { readonly variant: VariantReport; readonly series: SeriesReport }[]
+}
+
+export function plottedSeries({ variants }: StudyReport): PlottedSeries[] {
+  const names = new Set(variants.flatMap(({ series }) => Object.keys(series)))
+  return [...names].map(name => {
+    const rows = variants.flatMap(variant => {
+      const series = getOwn(variant.series, name)
+      return series === undefined ? [] : [{ variant, series }]
+    })
+    const lengthMs = Math.max(0, ...rows.map(({ series }) => lengthOf(series)))
+    return { name, unit: rows.find(({ series }) => series.unit !== undefined)?.series.unit, lengthMs, rows }
+  })
+}
+
+/** This is as long as half of the runs lasted, even if the series ends in a gap. */
+function lengthOf({ runs }: SeriesReport): number {
+  const lengthsMs = runs.map(({ everyMs, values }) => (values.length - 1) * everyMs).sort((a, b) => a - b)
+  return lengthsMs[Math.floor(lengthsMs.length / 2)] ?? 0
 }
 
 /** Returns the last key of each varied field, or all the paths if two of those keys are the same. */
@@ -79,13 +101,12 @@ export function describeStudy({ question, sides }: StudyReport): string[] {
   return question === '' ? [] : [question]
 }
 
-export function describeRuns({ variants, host, seeds, isComplete }: StudyReport): string {
+export function describeRuns({ variants, host, seeds, seedRanges, isComplete }: StudyReport): string {
   const count = variants.reduce((sum, variant) => sum + variant.seeds.length, 0)
   const runs = isComplete
     ? `${count} ${count === 1 ? 'run' : 'runs'}`
     : `Interrupted after ${count} of ${variants.length * seeds} runs`
-  const firstSeeds = new Set(variants.map(variant => variant.firstSeed))
-  const ranges = [...firstSeeds].map(first => (seeds === 1 ? String(first) : `${first} to ${first + seeds - 1}`))
+  const ranges = seedRanges.map(([first, last]) => (first === last ? String(first) : `${first} to ${last}`))
   const seedRange = `the seed${seeds * ranges.length === 1 ? '' : 's'} ${ranges.join(' and ')}`
   return `${runs} ${host === 'simulator' ? 'in the simulator' : 'on threads'}, with ${seedRange}.`
 }

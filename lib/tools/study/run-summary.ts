@@ -1,11 +1,19 @@
 // Reduces the report of a run to what a study keeps, so that a large study needs little memory for each run.
 
-import type { ExperimentReport, MeasureResult, RunHistory } from '../chaos/experiment/index.js'
+import type {
+  ExperimentReport,
+  MeasureResult,
+  RunHistory,
+  SeriesMark,
+  SeriesResult
+} from '../chaos/experiment/index.js'
 
 export interface RunSummary {
   readonly seed: number
   readonly result: ExperimentReport['result']
   readonly measures: readonly MeasureResult[]
+  readonly series?: readonly SeriesResult[]
+  readonly marks?: readonly SeriesMark[]
   /** The checks that failed, and the first error. */
   readonly failures: readonly Failure[]
   readonly warnings: readonly string[]
@@ -22,6 +30,7 @@ export interface Failure {
   readonly detail: string
 }
 
+const marksMax = 30
 const incompleteHistoryError = 'the run made more changes than its history holds, so it cannot be compared: shorten it'
 
 /** Runs with different causes are different kinds of failure. */
@@ -31,7 +40,7 @@ const noVerdictFailure = (cause: string): Failure => ({
 })
 
 export function summarizeRun(report: ExperimentReport): RunSummary {
-  const { seed, measures = [], checks, warnings, history } = report
+  const { seed, measures = [], checks, warnings, history, series, marks = [] } = report
   const errors = history?.isComplete === false ? [...report.errors, incompleteHistoryError] : report.errors
   const result = errors.length > 0 ? 'error' : report.result
   const failures = checks
@@ -41,7 +50,8 @@ export function summarizeRun(report: ExperimentReport): RunSummary {
   const isRejected =
     errors.length > 0 && report.hasCrashed !== true && checks.every(check => check.result === 'skipped')
   const probes = report.probes.map(({ name, share, longestOutageMs }) => ({ name, share, longestOutageMs }))
-  return { seed, result, measures, failures, warnings, isRejected, probes, history }
+  const recorded = series && { series, marks: marks.slice(0, marksMax) }
+  return { seed, result, measures, ...recorded, failures, warnings, isRejected, probes, history }
 }
 
 /** Sums up a run that crashed or got stuck, and so has no report that can be trusted. */

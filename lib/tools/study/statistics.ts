@@ -5,12 +5,18 @@
 export type Value = number | null
 
 /** Interpolates between the two nearest ranks, as R and NumPy do by default. */
-export function quantileOf(values: readonly Value[], share: number): Value {
+export function exactQuantileOf(values: readonly Value[], share: number): Value {
   const sorted = values.filter(value => value !== null).sort((a, b) => a - b)
   const rank = (values.length - 1) * share
   const [low, high] = [sorted[Math.floor(rank)], sorted[Math.ceil(rank)]]
   if (low === undefined || high === undefined) return null
-  return Math.round((low + (high - low) * (rank - Math.floor(rank))) * 100) / 100
+  return low + (high - low) * (rank - Math.floor(rank))
+}
+
+/** Rounds to two decimal places. */
+export function quantileOf(values: readonly Value[], share: number): Value {
+  const quantile = exactQuantileOf(values, share)
+  return quantile === null ? null : Math.round(quantile * 100) / 100
 }
 
 /** Counts the values in equal parts of a range. */

@@ -2,7 +2,8 @@
 // pasted.
 
 import { warningLine } from '../../faults/index.js'
-import { toPrintableLine, truncateToWidth, wrapText } from '../../runtime/std/index.js'
+import { formatDuration, toPrintableLine, truncateToWidth, wrapText } from '../../runtime/std/index.js'
+import { describeRange, drawSparkline, highestOf } from '../chaos/experiment/index.js'
 import { comparisonLines } from './comparison/comparison-text.js'
 import {
   assignedTextsOf,
@@ -13,27 +14,27 @@ import {
   formatStatistic,
   formatValue,
   type Plotted,
-  plottedMeasures
+  type PlottedSeries,
+  plottedMeasures,
+  plottedSeries
 } from './measure-values.js'
+import type { Distribution, Statistic, StudyReport, VariantReport } from './report/index.js'
 import { histogramOf } from './statistics.js'
-import {
-  type Distribution,
-  type Statistic,
-  type StudyReport,
-  statisticOf,
-  statistics,
-  type VariantReport
-} from './study-results.js'
+import { statisticOf, statistics } from './variant-report.js'
 
 const bars = '▁▂▃▄▅▆▇█'
 const binCount = 18
 const gap = '  '
 const statisticWidth = 7
+const sparklineWidthMin = 30
+/** Most series then share their time axis. */
+const rangeWidthMin = 14
 /** With more extremes than this, only those of each whole measure are listed. */
 const extremesMax = 12
 
 export function reportLines(report: StudyReport, width: number): string[] {
   const measures = plottedMeasures(report)
+  const series = plottedSeries(report)
   const wrap = (text: string, indent = ''): string[] =>
     wrapText(toPrintableLine(text), width - indent.length)
       .split('\n')
@@ -46,7 +47,11 @@ export function reportLines(report: StudyReport, width: number): string[] {
       ...tableLines(report, measure, width),
       ...missingLines(measure, wrap)
     ]),
-    checkLines(report, measures.length > 0 || report.sides !== undefined, wrap),
+    ...series.map(each => [
+      ...wrap(`${each.name}: the median over ${formatDuration(each.lengthMs)}`),
+      ...sparklines(report, each, width)
+    ]),
+    checkLines(report, measures.length + series.length > 0 || report.sides !== undefined, wrap),
     extremeLines(measures, wrap),
     report.warnings.flatMap(warning => wrap(warningLine(warning)))
   ]
@@ -80,6 +85,25 @@ function tableLines(report: StudyReport, { rows, unit }: Plotted, width: number)
   return cells.map((row, index) =>
     `${labels[index]}${row.map(cell => cell.padStart(statisticWidth)).join(gap)}`.trimEnd()
   )
+}
+
+/** All variants have the same scales. */
+function sparklines(report: StudyReport, { rows, unit, lengthMs }: PlottedSeries, width: number): string[] {
+  if (rows.every(({ series }) => series.median.every(value => value === null))) return ['It has no values.']
+  const ranges = rows.map(({ series }) => describeRange(series.median, unit))
+  const rangeWidth = Math.max(rangeWidthMin, ...ranges.map(range => range.length))
+  const fields = fieldNamesOf(report)
+  const labelRows = [fields, ...rows.map(({ variant }) => assignedTextsOf(variant))]
+  const [head = '', ...labels] = alignLabels(labelRows, width - rangeWidth - gap.length - sparklineWidthMin)
+  const sparklineWidth = width - head.length - rangeWidth - gap.length
+  const everyMs = Math.max(...rows.map(({ series }) => series.everyMs))
+  const characterMs = everyMs * Math.ceil((lengthMs / everyMs + 1) / sparklineWidth)
+  const top = Math.max(...rows.map(({ series }) => highestOf(series.median)))
+  const lines = rows.map(({ series }, index) => {
+    const sparkline = drawSparkline(series.median, characterMs / series.everyMs, top).slice(0, sparklineWidth)
+    return `${labels[index]}${ranges[index]?.padStart(rangeWidth)}${gap}${sparkline}`.trimEnd()
+  })
+  return fields.length === 0 ? lines : [head.trimEnd(), ...lines]
 }
 
 /** Lays out columns of text in at most `width`, including the gap after each. */

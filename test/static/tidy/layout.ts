@@ -508,7 +508,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/tools/chaos/diagnosis',
       'lib/tools/chaos/clients',
       ...of('runtime', 'std'),
-      ...of('kubernetes', 'feature-gates manager-flags object yaml health client'),
+      ...of('kubernetes', 'feature-gates manager-flags names object yaml health client'),
       'lib/faults',
       'lib/tools/checkers',
       'lib/tools/chaos/probe',
@@ -518,7 +518,9 @@ export const layout: Readonly<Record<string, Folder>> = {
     ],
     types: ['lib/runtime/actor', 'lib/kubernetes/kinds']
   },
+  'lib/tools/study/report': { imports: [], types: ['lib/observability/history/why'] },
   'lib/tools/study': {
+    types: ['lib/tools/study/report'],
     imports: [
       'lib/runtime/std',
       ...of('kubernetes', 'object yaml'),
@@ -529,6 +531,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/tools/study/node': {
     imports: ['lib/runtime/std', 'lib/tools/study'],
+    types: ['lib/tools/study/report'],
     packages: ['@observablehq/plot', 'linkedom', 'papaparse'],
     node: true
   },
@@ -786,7 +789,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ),
       'lib/faults',
       'lib/faults/threads',
-      'lib/observability/history/why',
+      ...of('observability/history', 'why cluster'),
       ...of('tools/chaos', 'probe clients experiment runner'),
       'lib/kubernetes/topology',
       'lib/observability/monitoring'
@@ -813,7 +816,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/tools/manifests',
       'lib/tools/manifests/node'
     ],
-    types: of('kubernetes', 'apiserver kinds'),
+    types: [...of('kubernetes', 'apiserver kinds'), 'lib/tools/study/report'],
     packages: ['shlex', 'tar-stream'],
     node: true
   },
@@ -849,7 +852,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/testing',
       'lib/testing/explore/runner'
     ],
-    types: ['lib/kubernetes/scheduler', 'lib/faults'],
+    types: ['lib/kubernetes/scheduler', 'lib/faults', 'lib/tools/study/report'],
     node: true
   },
   bin: {
@@ -885,7 +888,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/tools/findings',
       'lib/tools/findings/node'
     ],
-    types: ['lib/store/member', 'lib/kubernetes/proxy'],
+    types: ['lib/store/member', 'lib/kubernetes/proxy', 'lib/tools/study/report'],
     packages: ['commander', 'csv-parse', 'text-table'],
     node: true
   },
@@ -921,8 +924,8 @@ export const otherEntryPoints: Readonly<
   Record<string, { readonly files: readonly string[]; readonly reason: string }>
 > = {
   actors: {
-    files: ['catalog', 'supervisor', 'reconciler'],
-    reason: 'actors are loaded by name through the actor catalog, except those that run a user’s code in the simulator'
+    files: ['catalog', 'monitored-catalog', 'supervisor', 'reconciler'],
+    reason: 'actors are loaded by name through an actor catalog, except those that run a user’s code in the simulator'
   },
   'lib/runtime/threads': {
     files: ['index', 'seed-pool', 'links/codec'],

@@ -2,9 +2,10 @@
 
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, openSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { pathToFileURL } from 'node:url'
 import t from 'tap'
 
 const command = resolve('dist/bundle/kabuki.js')
@@ -42,6 +43,10 @@ const cwd = t.testdir({
   'one-typo.yaml': elections.replace(/vary: .*/, `vary: { 'steps[1].fault.targets[0]': [worker-9, 'store:leader'] }`),
   'elections.yaml': elections,
   'threads.yaml': elections.replace('[500ms, 2s]', '[500ms]'),
+  'series.yaml': `question: Wie schnell läuft’s?
+cluster: { nodes: 0, stores: 1 }
+series: { namespaces: { get: ns }, leaders: { metric: etcd_server_is_leader } }
+steps: [{ wait: 1s }]`,
   'typo.yaml': elections.replace('store:leader', 'worker-9')
 })
 const kabuki = (...args) => spawnSync(process.execPath, [command, ...args], { cwd, encoding: 'utf8' })
@@ -171,3 +176,23 @@ t.test(
     t.match(await output, /^Interrupted after [1-9]\d* of 20000 runs[\s\S]*MEDIAN/)
   }
 )
+
+t.test('saved results of the command and of study() join to those of one start', async t => {
+  const { study } = await import(pathToFileURL(resolve('dist/bundle/index.js')).href)
+  const file = resolve(cwd, 'series.yaml')
+  const printed = kabuki('study', file, '--seeds', '1', '-o', 'json').stdout
+  t.notMatch(printed, /[^\0-~]/, 'no code page can change the text')
+  writeFileSync(resolve(cwd, 'a.json'), `\ufeff${printed.replaceAll('\n', '\r\n')}`, 'utf16le')
+  writeFileSync(resolve(cwd, 'b.json'), JSON.stringify(await study(file, { seed: 2, seeds: 1 })))
+  const progress = []
+  const whole = await study(file, { seeds: 2, jobs: 1, onProgress: ({ finishedRuns }) => progress.push(finishedRuns) })
+  t.strictSame(JSON.parse(kabuki('study', 'b.json', 'a.json', '-o', 'json').stdout), whole)
+  t.strictSame([...new Set(progress)], [0, 1, 2])
+  await t.rejects(study(file, { seeds: 0 }), /--seeds/)
+  await t.rejects(study(file, { signal: AbortSignal.timeout(1) }), { name: 'TimeoutError' })
+})
+
+t.test('series are recorded on threads too', async t => {
+  const { stdout } = kabuki('study', 'series.yaml', '--threads', '--seeds', '1', '-o', 'series-csv')
+  t.match(stdout, /^variant,seed,time \(ms\),namespaces,leaders\n(.*\n)*1,1,\d+,4,1\n/)
+})

@@ -69,7 +69,8 @@ export class ExperimentPlayground extends ScriptedWorld {
       injectFault: (fault, path) => this.#injectOwnFault(fault, path)
     })
     this.#host = host
-    this.#run = new ExperimentRun(omitSteps(experiment, omitted), host, seed)
+    // The playground shows no series, and the run is the same without them.
+    this.#run = new ExperimentRun({ ...omitSteps(experiment, omitted), series: [] }, host, seed)
     this.#outline = { question: experiment.question }
     this.cluster = host.cluster
     const inject = (fault: Fault): PendingResult<FaultOutcome> => host.injectNow(fault)

@@ -27,7 +27,7 @@ import {
 } from '../../../kubernetes/topology/index.js'
 import { ClusterHistory, ObjectRecorder } from '../../../observability/history/cluster/index.js'
 import { answerQuestion, componentsInTrace, type Explanation } from '../../../observability/history/why/index.js'
-import type { ActorFacts, ActorInspection, Flow } from '../../../runtime/actor/index.js'
+import type { ActorFacts, ActorInspection, ActorScrape, Flow } from '../../../runtime/actor/index.js'
 import type { PendingResult as SimulatedResult, WorldObserver } from '../../../runtime/sim/index.js'
 import { formatDuration } from '../../../runtime/std/index.js'
 import type { HistoryRecord, TracedObject, TraceRecord } from '../../../runtime/trace/index.js'
@@ -249,6 +249,15 @@ export class SimulatedHost implements ExperimentHost {
 
   inspect(address: string): PendingResult<ActorInspection | undefined> {
     return { done: true, value: this.cluster.world.threadOf(address)?.inspect(address) }
+  }
+
+  scrape(names: readonly string[]): PendingResult<ActorScrape[]> {
+    const threads = [...this.cluster.world.machines.values()].flatMap(machine => [...machine.threads.values()])
+    return { done: true, value: threads.flatMap(thread => thread.scrape(names)) }
+  }
+
+  storedObjects(storagePrefix: string): PendingResult<TracedObject[]> {
+    return { done: true, value: this.#objects.listUnder(storagePrefix) }
   }
 
   readonly clusterMs = (): number => this.cluster.world.cluster.readAt(this.cluster.world.timeline.nowUs)

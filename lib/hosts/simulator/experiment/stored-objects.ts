@@ -25,6 +25,14 @@ export class StoredObjects {
     return [...(this.#objects.get(resource)?.values() ?? [])] as T[]
   }
 
+  /** A storage prefix has one or two segments. */
+  listUnder(storagePrefix: string): TracedObject[] {
+    const [resource = '', second] = storagePrefix.split('/')
+    if (second === undefined) return this.list(resource)
+    const entries = [...(this.#objects.get(resource) ?? [])]
+    return entries.filter(([key]) => key.startsWith(`${second}/`)).map(([, object]) => object)
+  }
+
   revisionOf(kind: string): number | undefined {
     return this.#revisions.get(kind)
   }

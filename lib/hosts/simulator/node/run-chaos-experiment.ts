@@ -4,7 +4,7 @@ import { setImmediate as breathe } from 'node:timers/promises'
 import type { TraceRecord } from '../../../runtime/trace/index.js'
 import type { Experiment, ExperimentReport } from '../../../tools/chaos/experiment/index.js'
 import { simulateExperiment } from '../experiment/index.js'
-import { clusterActors } from './cluster-seed.js'
+import { castOf } from './experiment-cast.js'
 import { loadControllerSupervisor } from './load-controller-supervisor.js'
 import { runSlice } from './run-to-end.js'
 
@@ -21,7 +21,7 @@ export async function runInSimulator(
   experiment: Experiment,
   options: SimulatedExperimentOptions
 ): Promise<ExperimentReport> {
-  const simulation = simulateExperiment(experiment, { ...options, cast: clusterActors, loadControllerSupervisor })
+  const simulation = simulateExperiment(experiment, { ...options, cast: castOf(experiment), loadControllerSupervisor })
   const ticks = withControls(simulation, options)
   for (;;) {
     const next = runSlice(ticks)

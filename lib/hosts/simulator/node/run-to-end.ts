@@ -27,9 +27,11 @@ export function runSlice<Y, R>(ticks: Iterator<Y, R, void>): IteratorResult<Y, R
   return last
 }
 
-export function runToEnd<R>(ticks: Iterator<unknown, R, void>): R {
+/** `onSlice` gets what the last tick of each slice has yielded. */
+export function runToEnd<Y, R>(ticks: Iterator<Y, R, void>, onSlice?: (value: Y) => void): R {
   for (;;) {
     const next = runSlice(ticks)
     if (next.done === true) return next.value
+    onSlice?.(next.value)
   }
 }

@@ -76,6 +76,13 @@ export async function handleControlRequest(
       return {
         inspection: await cluster.runtime.inspect(String((params as { readonly address?: unknown } | null)?.address))
       }
+    case 'scrape':
+      return { scrapes: await cluster.runtime.scrape((params as { readonly names: readonly string[] }).names) }
+    case 'storedObjects': {
+      if (cluster.config.etcd !== undefined) throw new Error('its objects are in an external etcd')
+      const { storagePrefix } = params as { readonly storagePrefix: string }
+      return (await import('./stored-objects.js')).readStoredObjects(cluster, storagePrefix)
+    }
     case 'chaos':
       if (cluster.isStopping) throw new Error(clusterStoppingMessage)
       return (await cluster.faults()).inject(params)

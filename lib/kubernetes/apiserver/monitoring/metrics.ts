@@ -283,19 +283,23 @@ class InflightTracker {
   }
 }
 
-/** Returns the response to a request for /metrics. */
-export function* serveMetrics(monitoring: MonitoringContext): Flow<HttpReply> {
+/** Returns the server's own metrics, without those of the process. */
+export function serverMetrics(monitoring: MonitoringContext): MetricFamily[] {
   const { ctx, flowControl, metrics } = monitoring
-  const families = [
+  return [
     ...metrics.families(ctx.nowMs),
     ...flowControl.metricFamilies(),
     featureGateMetrics(monitoring),
     ...objectCountMetrics(monitoring),
     ...auditMetrics(monitoring),
     buildInfoMetric(monitoring.gates),
-    ...monitoring.remotes.metricFamilies(),
-    ...(yield* processMetrics(monitoring))
+    ...monitoring.remotes.metricFamilies()
   ]
+}
+
+/** Returns the response to a request for /metrics. */
+export function* serveMetrics(monitoring: MonitoringContext): Flow<HttpReply> {
+  const families = [...serverMetrics(monitoring), ...(yield* processMetrics(monitoring))]
   return { status: 200, contentType: prometheusContentType, body: new TextEncoder().encode(formatFamilies(families)) }
 }
 

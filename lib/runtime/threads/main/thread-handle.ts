@@ -2,7 +2,7 @@
 // actors and its exit.
 
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
-import type { ActorInspection } from '../../actor/index.js'
+import type { ActorInspection, ActorScrape } from '../../actor/index.js'
 import { unknownCount } from '../../std/index.js'
 import { StepStatus } from '../clocks/step-status.js'
 import {
@@ -241,6 +241,12 @@ export class ThreadHandle {
   /** Returns what an actor is doing, or undefined if the thread is paused or stuck. */
   inspectActor(address: string, object?: string): Promise<ActorInspection | undefined> {
     return this.#unlessStuck(thread => thread.inspectActor(address, object))
+  }
+
+  /** If the thread is paused or stuck, its actors have no reading. */
+  async scrape(names: readonly string[]): Promise<ActorScrape[]> {
+    const scrapes = await this.#unlessStuck(thread => thread.scrape(names))
+    return scrapes ?? [...this.actors].map(([address, { actor }]) => ({ address, actor }))
   }
 
   async #unlessStuck<V>(call: (thread: ThreadControl) => Promise<V>): Promise<V | undefined> {

@@ -109,7 +109,12 @@ export class ExperimentApiClient {
 
   /** Whether the resource is among those discovered so far. */
   isServed(resource: string): boolean {
-    return this.#served.some(({ aliases }) => aliases.includes(resource))
+    return this.findResource(resource) !== undefined
+  }
+
+  /** Looks only at the resources discovered so far, and so sends no request. */
+  findResource(resource: string): Resource | undefined {
+    return this.#served.find(({ aliases }) => aliases.includes(resource))
   }
 
   servesGroup(name: string): boolean {
@@ -119,7 +124,7 @@ export class ExperimentApiClient {
   /** Throws `ExperimentRunError` if the cluster has no such resource. */
   *resolveResource({ resource, path }: Pick<ObjectSelection, 'resource' | 'path'>): Task<Resource> {
     for (const deadlineMs = this.#host.nowMs() + newKindTimeoutMs; ; yield* this.discover(true)) {
-      const found = this.#served.find(({ aliases }) => aliases.includes(resource))
+      const found = this.findResource(resource)
       if (found !== undefined) return found
       if (this.#host.nowMs() >= deadlineMs)
         throw new ExperimentRunError(

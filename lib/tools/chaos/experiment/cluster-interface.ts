@@ -8,8 +8,8 @@ import type { Pod } from '../../../kubernetes/kinds/index.js'
 import type { ApiObject } from '../../../kubernetes/object/index.js'
 import type { NewController, TimingName } from '../../../kubernetes/topology/index.js'
 import type { ComponentState, Explanation } from '../../../observability/history/why/index.js'
-import type { ActorFacts, ActorInspection } from '../../../runtime/actor/index.js'
-import type { CallsRecord, HistoryRecord } from '../../../runtime/trace/index.js'
+import type { ActorFacts, ActorInspection, ActorScrape } from '../../../runtime/actor/index.js'
+import type { CallsRecord, HistoryRecord, TracedObject } from '../../../runtime/trace/index.js'
 import type { ClientBatch, ClientBatchResult } from '../clients/index.js'
 import type { Probe, ProbeCallResult } from '../probe/index.js'
 
@@ -67,6 +67,10 @@ export interface ExperimentHost {
   followFacts?: FactsFollower | undefined
   /** Returns what an actor is doing, or undefined if it does not run. */
   inspect(address: string): PendingResult<ActorInspection | undefined>
+  /** Reads the metrics of all components, without a message. Only the families with these names have samples. */
+  scrape(names: readonly string[]): PendingResult<readonly ActorScrape[]>
+  /** Reads objects without the API. The result is undefined while the store cannot be read. */
+  storedObjects(storagePrefix: string): PendingResult<readonly TracedObject[] | undefined>
   /** Returns the pods, and reports each change at the moment when it is stored. */
   followPods?(listener: (pod: Pod, isDeleted: boolean) => void): readonly Pod[]
   /**

@@ -20,6 +20,7 @@ import {
 } from './experiment.js'
 import { validateMeasures } from './measure-parser.js'
 import { readProbeWithBounds } from './probe-parser.js'
+import { readSeries } from './series/series-parser.js'
 import { type FileLoader, StepReader } from './step-parser.js'
 import { readDuration, readMapList } from './value-parsers.js'
 import { readWorkload, type TextLoader } from './workload/workload-parser.js'
@@ -73,6 +74,7 @@ export function readExperimentDocument(
       fields.has('workload') || fields.names.includes('workload')
         ? readWorkload(fields.map('workload'), loadText)
         : undefined,
+    series: readSeries(fields),
     always: readMapList(fields, 'always', assertionsMax).map(readAssertion),
     steps: reader.steps(fields, 'steps'),
     eventually: readMapList(fields, 'eventually', assertionsMax).map(assertion => ({

@@ -38,6 +38,7 @@ export interface Experiment {
   readonly diagnose: boolean
   readonly probes: readonly ProbeWithBounds[]
   readonly workload: DataWorkload | undefined
+  readonly series: readonly Series[]
   readonly always: readonly ExperimentAssertion[]
   readonly steps: readonly ExperimentStep[]
   readonly eventually: readonly (ExperimentAssertion & { readonly withinMs: number })[]
@@ -157,6 +158,21 @@ export type Counted =
 
 export const floodCounts = ['sent', 'succeeded', 'rejected', 'timedOut', 'failed', 'retries'] as const
 
+/** What is recorded once a second. */
+export type Series = ExperimentElement & ({ readonly condition: ExperimentCondition } | MetricQuery)
+
+export interface MetricQuery {
+  readonly metric: string
+  /** The role or the address of the components to read. If it is empty, all are read. */
+  readonly parts: string
+  /** For each label, the patterns of which its value must match one. */
+  readonly labels: readonly (readonly [name: string, patterns: readonly string[]])[]
+  /** Without this, a histogram gives its mean. */
+  readonly quantile: number | undefined
+}
+
+export const recordsMetrics = ({ series }: Experiment): boolean => series.some(each => 'metric' in each)
+
 export interface Measure {
   readonly name: string
   /** The name of the step at whose start the measure begins. By default, it begins at the last fault. */
@@ -232,6 +248,7 @@ export const stepsMax = 1_000
 export const depthMax = 4
 export const objectsMax = 1_000
 export const measuresMax = 20
+export const seriesMax = 10
 export const probesMax = 200
 /** The limit on the number of conditions in each of `always` and `eventually`. */
 export const assertionsMax = 20

@@ -39,7 +39,8 @@ export {
   manifestsOf,
   objectsMax,
   type ProbeWithBounds,
-  probesMax
+  probesMax,
+  recordsMetrics
 } from './experiment.js'
 export {
   nearestLine,
@@ -64,6 +65,9 @@ export { adaptToSharedCluster } from './reuse-dashboard-cluster.js'
 export { ExperimentRun, rejectCommands, rejectWorkload, tickMs } from './run-experiment.js'
 export type { RunHistory } from './run-history.js'
 export { findEndpointPods } from './selected-pods.js'
+export { pointsMax, resample, roundPoint, sampleEveryMs } from './series/points.js'
+export type { SeriesMark, SeriesResult } from './series/series-recorder.js'
+export { describeRange, drawSparkline, highestOf } from './series/series-text.js'
 export { serverFieldsOf } from './server-fields.js'
 export type { FileLoader } from './step-parser.js'
 export { doubtsAboutBounds } from './undecided-bounds.js'

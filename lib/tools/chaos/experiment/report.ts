@@ -1,13 +1,15 @@
 // The result of an experiment, as `-o json` prints it and as text.
 
 import { type FloodResults, formatFloodResults, warningLine } from '../../../faults/index.js'
-import { formatDuration, toPrintable, wrapText } from '../../../runtime/std/index.js'
+import { formatDuration, toPrintable, toPrintableLine, wrapText } from '../../../runtime/std/index.js'
 import { acceptedLines, type Judgement, unwrappedFieldLines, type Verdict } from '../../findings/index.js'
 import { formatProbeReport, type ProbeReport, plainClock, type RunClock } from '../probe/index.js'
 import type { ExperimentDiagnosis } from './diagnosis-recorder.js'
 import type { ProbeWithBounds } from './experiment.js'
 import type { MeasureResult } from './measurer.js'
 import type { RunHistory } from './run-history.js'
+import type { SeriesMark, SeriesResult } from './series/series-recorder.js'
+import { describeRange, drawSparkline, highestOf } from './series/series-text.js'
 import { formatSeconds, type Timeline } from './timeline.js'
 import { formatBounds, isBounded, isWithin } from './value-parsers.js'
 import { type WorkloadReport, workloadLines } from './workload/workload-report.js'
@@ -33,6 +35,9 @@ export interface ExperimentReport {
   readonly floods?: readonly FloodReport[]
   /** This is present if a step has a `measure`. */
   readonly measures?: readonly MeasureResult[]
+  /** These are present if the experiment has `series`. */
+  readonly series?: readonly SeriesResult[]
+  readonly marks?: readonly SeriesMark[]
   /** This is present if the experiment has a workload, and the run reached its final read. */
   readonly workload?: WorkloadReport
   /** This is present if the experiment sets `diagnose`, and the run reached its end. */
@@ -185,6 +190,7 @@ export function reportLines(
     wrapText(question || file, width),
     ...sections,
     ...floodLines(report.floods ?? [], width),
+    ...seriesLines(report, width),
     ...closing,
     ...(references.length === 0 ? [] : ['', ...references]),
     '',
@@ -202,6 +208,15 @@ function floodLines(floods: readonly FloodReport[], width: number): string[] {
     ...indented('    ', formatFloodResults(flood))
   ])
   return lines.length === 0 ? [] : ['', 'Floods', ...lines]
+}
+
+function seriesLines({ series = [] }: ExperimentReport, width: number): string[] {
+  const lines = series.flatMap(({ name, unit, values }) => {
+    const sparkline = drawSparkline(values, Math.max(1, Math.ceil(values.length / (width - 4))), highestOf(values))
+    const title = `  ${toPrintableLine(name)}: ${describeRange(values, unit)}`
+    return sparkline === '' ? [title] : [title, `    ${sparkline}`]
+  })
+  return lines.length === 0 ? [] : ['', 'Series', ...lines]
 }
 
 function checkText(check: ExperimentCheck, file: string): string {

@@ -33,6 +33,7 @@ import { ExperimentProber, probeObject } from './prober.js'
 import { checkProbeBounds, type ExperimentCheck, type ExperimentReport, isFailedRecovery, untimed } from './report.js'
 import { claimObjects, deleteObjects } from './reuse-dashboard-cluster.js'
 import { type RunHistory, readRunHistory } from './run-history.js'
+import { type SeriesMark, SeriesRecorder } from './series/series-recorder.js'
 import { StepExecutor } from './step-executor.js'
 import { doubtsAboutBounds } from './undecided-bounds.js'
 import { WorkloadRunner } from './workload/workload-runner.js'
@@ -79,6 +80,7 @@ export class ExperimentRun {
   readonly #checks: Map<ExperimentElement, ExperimentCheck>
   readonly #recorder: DiagnosisRecorder | undefined
   readonly #measurer: Measurer
+  readonly #series: SeriesRecorder
   readonly #task: Task<void>
   #activity = 'preparing'
   #startedMs: number | undefined
@@ -109,6 +111,7 @@ export class ExperimentRun {
     }
     this.#recorder = experiment.diagnose ? new DiagnosisRecorder(this.#context) : undefined
     this.#measurer = new Measurer(host, observer, probers, flattenSteps(experiment.steps))
+    this.#series = new SeriesRecorder(this.#context, experiment.series)
     this.#experiment = experiment
     this.#health = new HealthCheck(host, client)
     const { steps, always, eventually, lineOf } = experiment
@@ -153,6 +156,11 @@ export class ExperimentRun {
     return this.#startedMs
   }
 
+  /** The host's time since the first step. */
+  get elapsedMs(): number {
+    return this.#startedMs === undefined ? 0 : Math.round(this.#context.host.nowMs() - this.#startedMs)
+  }
+
   /** Advances the run until it has to wait. Returns false once the run has finished. */
   tick(): boolean {
     return this.#task.next().done !== true
@@ -161,10 +169,6 @@ export class ExperimentRun {
   /** Makes the run heal its faults and end without a verdict. The host must keep calling `tick` until then. */
   interrupt(): void {
     this.#isInterrupted = true
-  }
-
-  #elapsedMs(): number {
-    return this.#startedMs === undefined ? 0 : Math.round(this.#context.host.nowMs() - this.#startedMs)
   }
 
   #clock(): RunClock {
@@ -198,6 +202,7 @@ export class ExperimentRun {
       ...controllers.warnings,
       ...controllerFailures,
       ...executor.warnings,
+      ...this.#series.warnings,
       ...executor.clockSteps.warnings({
         hasProbes: probers.length > 0,
         hasWorkload: this.#context.workload !== undefined
@@ -222,7 +227,7 @@ export class ExperimentRun {
     if (needsCheck && bounds.length === 0 && this.#health.count === 0 && !hasChecks(this.#experiment))
       (hasFaultsWithoutProbes(this.#experiment) ? errors : notes).push(nothingCheckedMessage)
     const result = errors.length > 0 ? 'error' : hasFailed ? 'failed' : 'passed'
-    const tookMs = this.#elapsedMs()
+    const tookMs = this.elapsedMs
     const measures = this.#measurer.results(this.#startedMs ?? 0, clock)
     this.report = resolvePrivateText(this.#context.host, {
       result,
@@ -238,6 +243,7 @@ export class ExperimentRun {
       probes,
       ...(floods.length > 0 && { floods: floods.map(({ report }) => report) }),
       ...(measures.length > 0 && { measures }),
+      ...(this.#experiment.series.length > 0 && { series: this.#series.results, marks: this.#marks() }),
       ...(workload && { workload }),
       ...(this.#recorder?.diagnosis && { diagnosis: this.#recorder.diagnosis }),
       ...(timeline && this.#experiment.recordsTimeline === true && { timeline }),
@@ -247,6 +253,20 @@ export class ExperimentRun {
       warnings,
       errors
     })
+  }
+
+  #marks(): SeriesMark[] {
+    if (this.#startedMs === undefined) return []
+    const clockSteps = flattenSteps(this.#experiment.steps).flatMap(step => {
+      const { result, atMs, tookMs } = this.#checks.get(step) as ExperimentCheck
+      return step.verb === 'clock' && result === 'passed' ? { step, atMs, untilMs: atMs + tookMs } : []
+    })
+    return [...this.#context.executor.periods(this.#startedMs), ...clockSteps].map(({ step, atMs, untilMs }) => ({
+      path: step.path,
+      name: step.name,
+      atMs: Math.round(atMs),
+      untilMs: Math.round(untilMs)
+    }))
   }
 
   /** A probe's bounds are skipped if it has no report. So is each bound that has no verdict. */
@@ -267,8 +287,8 @@ export class ExperimentRun {
 
   *#readHistory(): Task<void> {
     if (this.#experiment.recordsHistory !== true || this.#startedMs === undefined) return
-    const stepsEndedMs = this.#stepsEndedMs ?? this.#elapsedMs()
-    this.#history = yield* readRunHistory(this.#context.host, this.#clock(), () => this.#elapsedMs(), stepsEndedMs)
+    const stepsEndedMs = this.#stepsEndedMs ?? this.elapsedMs
+    this.#history = yield* readRunHistory(this.#context.host, this.#clock(), () => this.elapsedMs, stepsEndedMs)
   }
 
   /**
@@ -290,7 +310,7 @@ export class ExperimentRun {
       this.#checks.set(element, {
         ...(this.#checks.get(element) as ExperimentCheck),
         result: report.result,
-        atMs: this.#elapsedMs(),
+        atMs: this.elapsedMs,
         detail: report.summary
       })
     return { workload: report, timeline }
@@ -321,7 +341,7 @@ export class ExperimentRun {
       assertions.push(
         this.#recordCheck(assertion, this.#withCatchUpTimeout(yield* observer.always(assertion.condition, isFinished)))
       )
-    const recording = this.#recorder && (yield* this.#recorder.follow(() => this.#elapsedMs(), isFinished))
+    const recording = this.#recorder && (yield* this.#recorder.follow(() => this.elapsedMs, isFinished))
     if (recording !== undefined) assertions.push(requireSuccess(this.#withCatchUpTimeout(recording)))
     const followers = yield* this.#measurer.start(isFinished)
     this.#startedMs = host.nowMs()
@@ -332,7 +352,8 @@ export class ExperimentRun {
       ...followers,
       ...probers.flatMap(prober => [prober.run(runState), prober.trackFaultEnds(runState)]),
       ...(this.#context.workload ? [this.#context.workload.run(isFinished), executor.watchTargets(isFinished)] : []),
-      this.#runStepsAndFinalChecks()
+      this.#runStepsAndFinalChecks(),
+      this.#series.run(runState)
     ])
     if (this.#recorder !== undefined) yield* this.#recordCheck(diagnosisCheck, this.#recorder.check(this.#startedMs))
   }
@@ -340,8 +361,8 @@ export class ExperimentRun {
   *#runStepsAndFinalChecks(): Task<boolean> {
     const { host, observer, executor } = this.#context
     const isComplete = yield* this.#runSequentially(this.#experiment.steps)
-    this.#stepsEndedMs = this.#elapsedMs()
-    yield* this.#recorder?.recordEnd(this.#elapsedMs(), this.checks.some(isFailedRecovery)) ?? []
+    this.#stepsEndedMs = this.elapsedMs
+    yield* this.#recorder?.recordEnd(this.elapsedMs, this.checks.some(isFailedRecovery)) ?? []
     this.#activity = 'healing'
     this.#faults = yield* executor.heal()
     this.#activity = 'healed; waiting for the final conditions'
@@ -391,14 +412,14 @@ export class ExperimentRun {
 
   /** Runs a check and records its result. It returns true even on failure, so that concurrent tasks continue. */
   *#recordCheck(element: ExperimentElement, task: Task<ConditionResult>): Task<boolean> {
-    const atMs = this.#elapsedMs()
+    const atMs = this.elapsedMs
     const { holds, text: detail } = yield* task
     const result = holds ? 'passed' : 'failed'
     this.#checks.set(element, {
       ...(this.#checks.get(element) as ExperimentCheck),
       result,
       atMs,
-      tookMs: this.#elapsedMs() - atMs,
+      tookMs: this.elapsedMs - atMs,
       detail
     })
     return true

@@ -1,9 +1,10 @@
-// Waits until the latest change of an object has reached every cache that watches it. A cache knows when it took its
-// last change, so the result has the time of the last delivery, however long the question takes.
+// Waits until the latest change of an object has reached every cache that watches it, by an event or by a list. A
+// cache knows when it took its last changes, so the result has the time of the last delivery, however long the question
+// takes.
 //
 // Caches with a selector are left out, because they may never get the change.
 
-import type { CacheInspection } from '../../../runtime/actor/index.js'
+import type { CacheArrival, CacheInspection } from '../../../runtime/actor/index.js'
 import { firstNames, formatCount } from '../../../runtime/std/index.js'
 import { describeApiError, type ExperimentApiClient } from './api-client.js'
 import {
@@ -38,7 +39,11 @@ export function* awaitWatchers(
   const isOver = startDeadline(host, withinMs)
   yield* sleep(host, pollMs)
   const { kind, group } = yield* client.resolveResource(object)
-  const list = yield* client.list(object)
+  let list = yield* client.list(object)
+  while (!list.ok && !isOver()) {
+    yield* sleep(host, pollMs)
+    list = yield* client.list(object)
+  }
   const [item] = list.ok ? list.value.items : []
   if (item === undefined) return { holds: false, text: list.ok ? 'none found' : describeApiError(list.error) }
   const { namespace, resourceVersion } = item.metadata
@@ -61,10 +66,16 @@ function describeDelivery(
   clusterMs: number
 ): ConditionResult {
   const text = formatCount(watchers.length, 'watcher')
-  if (watchers.some(({ changedRevision }) => changedRevision !== revision))
-    return { holds: false, text: `${text} have it, but a list or a later change of its kind hides since when` }
-  const ageMs = clusterMs - Math.max(...watchers.map(({ changedAtMs = 0 }) => changedAtMs))
+  const last = watchers.map(watcher => arrivalOf(watcher, revision)).reduce((a, b) => (b.atMs > a.atMs ? b : a))
+  if (last.from >= revision)
+    return { holds: false, text: `${text} have it, but too many later changes of its kind hide since when` }
+  const ageMs = clusterMs - last.atMs
   return { holds: true, text, sinceMs: host.nowMs() - ageMs / (host.timeScale ?? 1) }
+}
+
+/** If the cache no longer knows the arrival of this revision, the result is a later one. */
+function arrivalOf({ arrivals = [] }: Watcher, revision: number): CacheArrival {
+  return arrivals.find(({ to }) => to >= revision) ?? { from: 0, to: revision, atMs: 0 }
 }
 
 function* findCaches(host: ExperimentHost): Task<Watcher[]> {

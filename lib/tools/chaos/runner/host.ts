@@ -7,8 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ProcessGroup } from '../../../io/process/node/index.js'
 import { failed, ok } from '../../../kubernetes/client/index.js'
 import type { ClusterStatus } from '../../../kubernetes/health/index.js'
-import type { ActorInspection } from '../../../runtime/actor/index.js'
+import type { ActorInspection, ActorScrape } from '../../../runtime/actor/index.js'
 import { createProcessGuard, shellCommandLine } from '../../../runtime/platform/index.js'
+import type { TracedObject } from '../../../runtime/trace/index.js'
 import {
   type AdvanceResult,
   type ControllerCrash,
@@ -56,6 +57,14 @@ export interface LiveExperimentOptions extends ClusterControls {
 
 interface InspectReply {
   readonly inspection?: ActorInspection
+}
+
+interface ScrapeReply {
+  readonly scrapes: readonly ActorScrape[]
+}
+
+interface ObjectsReply {
+  readonly objects?: readonly TracedObject[]
 }
 
 interface CrashesReply {
@@ -120,6 +129,9 @@ function createHost(
     clusterMs: options.clusterMs,
     inspect: address =>
       toPendingResult(control('inspect', { address }).then(reply => (reply as InspectReply).inspection)),
+    scrape: names => toPendingResult(control('scrape', { names }).then(reply => (reply as ScrapeReply).scrapes)),
+    storedObjects: storagePrefix =>
+      toPendingResult(control('storedObjects', { storagePrefix }).then(reply => (reply as ObjectsReply).objects)),
     request: (call, timeoutMs) => toPendingResult(nextConnection().request({ ...call, headers }, timeoutMs)),
     watch(path, timeoutMs, onEvent) {
       const ended = nextConnection().watch(path, timeoutMs, line => {

@@ -3,10 +3,9 @@
 import { describeObject, formatExplanation } from '../../../observability/history/why/index.js'
 import { formatCount, toPrintableLine, truncateToWidth, wrapText } from '../../../runtime/std/index.js'
 import { formatValue } from '../measure-values.js'
+import type { BySide, Comparison, Difference, Side, StudyReport, VariantReport } from '../report/index.js'
 import { formatAssigned } from '../study.js'
-import type { StudyReport, VariantReport } from '../study-results.js'
-import type { Comparison } from './comparison.js'
-import { type BySide, type Difference, otherSide, type Side, shiftMsMax } from './differences.js'
+import { otherSide, shiftMsMax } from './differences.js'
 
 type Row = readonly [string, string, string]
 

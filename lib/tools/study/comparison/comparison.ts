@@ -1,27 +1,11 @@
 // Compares the runs of two variants. It reports only what holds across their seeds.
 
+import type { BySide, Comparison } from '../report/index.js'
 import { quantileOf } from '../statistics.js'
-import { type BySide, changeSeriesOf, type Difference, type DifferenceContext, listDifferences } from './differences.js'
-import { type Ending, endingCandidatesOf, listEndings } from './endings.js'
+import { changeSeriesOf, type DifferenceContext, listDifferences } from './differences.js'
+import { endingCandidatesOf, listEndings } from './endings.js'
 import { type Series, separationOf, significantLead, varies } from './separation.js'
 import type { ComparedRun } from './side-runs.js'
-
-export interface Comparison {
-  /** The numbers of the two variants. */
-  readonly variants: BySide<number>
-  /** How many runs of each side were compared. */
-  readonly runs: number
-  /** A change counts if one side has it in this many more runs than the other. */
-  readonly leadMin: number
-  /** The median length of a run. */
-  readonly lastedMs: BySide<number>
-  /** These are in time order. */
-  readonly differences: readonly Difference[]
-  /** These are only the endings that differ. */
-  readonly endings: readonly Ending[]
-  /** What limits the result. */
-  readonly warnings: readonly string[]
-}
 
 export interface ComparedVariants extends Omit<DifferenceContext, 'lastedMs'> {
   readonly variants: BySide<number>

@@ -1,31 +1,9 @@
 // Finds the changes that one side has and the other lacks, or has only later.
 
-import type { Step } from '../../../observability/history/why/index.js'
+import type { BySide, Difference, Side } from '../report/index.js'
 import { quantileOf } from '../statistics.js'
 import { type Series, separationOf } from './separation.js'
 import type { ComparedRun, Example, SideRuns } from './side-runs.js'
-
-export type Side = 'A' | 'B'
-export type BySide<T> = Readonly<Record<Side, T>>
-
-export interface Difference {
-  /** The side that has the change, or has it sooner. */
-  readonly side: Side
-  /** The change, as it occurred in the run with `seed`. */
-  readonly text: string
-  readonly object: string
-  readonly seed: number
-  /** Opens that run in the playground. */
-  readonly command: string | undefined
-  /** How many such changes a run has with this one. It is above 1 if the sides agree on the earlier ones. */
-  readonly occurrence: number
-  /** How many runs have the change, and when. */
-  readonly frequency: BySide<{ readonly runs: number; readonly medianMs: number | null }>
-  /** The other side's runs had usually ended by then, so they might have had the change too. */
-  readonly isAfterOtherEnd: boolean
-  /** What led to the change, with times from the first step. Only the first difference of each side has this. */
-  readonly why?: readonly Step[]
-}
 
 export interface ChangeSeries extends Series {
   readonly key: string

@@ -1,17 +1,11 @@
 // Compares how the runs of two sides end: the health of their objects after the last step, and their probes' results.
 
 import { formatDuration } from '../../../runtime/std/index.js'
+import type { BySide, Ending } from '../report/index.js'
 import { quantileOf } from '../statistics.js'
-import { type BySide, otherSide, type Side, shiftMsMax } from './differences.js'
+import { otherSide, shiftMsMax } from './differences.js'
 import { type Series, separationOf } from './separation.js'
-import type { ComparedRun, SideRuns, Wait } from './side-runs.js'
-
-export interface Ending extends BySide<string> {
-  /** A group of objects, such as `pods of Deployment web`, or a probe. */
-  readonly subject: string
-  /** What the group's objects are waiting for, in the states that this side has more often. */
-  readonly waits: readonly (Wait & { readonly side: Side })[]
-}
+import type { ComparedRun, SideRuns } from './side-runs.js'
 
 export interface EndingCandidate extends Omit<Ending, 'waits'> {
   /** The ending differs if any of these does. A group has one for each state. */

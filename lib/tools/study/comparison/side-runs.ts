@@ -14,6 +14,7 @@ import {
 } from '../../../observability/history/compare/index.js'
 import { type ComponentState, History, type Step } from '../../../observability/history/why/index.js'
 import { assert } from '../../../runtime/std/index.js'
+import type { Wait } from '../report/index.js'
 import type { RunSummary } from '../run-summary.js'
 
 export interface ComparedRun {
@@ -35,11 +36,6 @@ export interface Example {
   readonly text: string
   /** The steps' times are measured from the first step of the run. */
   explain(): Step[]
-}
-
-export interface Wait {
-  readonly object: string
-  readonly text: string
 }
 
 interface KeptRun {

@@ -1,31 +1,39 @@
-// Lays out the page of a study: the plots and the table of each measure, and the failures. The page is self-contained,
+// Lays out the page of a study: the plots of its measures, series and failures. The page is self-contained,
 // has no scripts, and escapes all text.
 
-import { escapeHtml } from '../../../runtime/std/index.js'
+import { escapeHtml, firstNames } from '../../../runtime/std/index.js'
 import {
   assignedTextsOf,
   comparisonLines,
   describeMissing,
   describeRuns,
   describeStudy,
+  failureRatesOf,
   fieldNamesOf,
   formatStatistic,
   type Plotted,
+  type PlottedSeries,
   plottedMeasures,
-  type RunReference,
-  type Statistic,
-  type StudyReport,
+  plottedSeries,
   statistics
 } from '../index.js'
-import { type Figure, plotAgainstField, plotDistributions } from './plots.js'
+import type { RunReference, Statistic, StudyReport } from '../report/index.js'
+import { type Figure, plotAgainstField, plotDistributions, plotFailureRates } from './plots.js'
+import { plotSeries } from './series-plots.js'
 
 const style = `
-body { font: 15px/1.5 system-ui, sans-serif; color: #1a1a1a; background: white; max-width: 1080px; margin: 2rem auto; padding: 0 1rem }
-h1 { font-size: 1.6rem; margin-bottom: 0 }
+body { font: 15px/1.5 system-ui, sans-serif; color: #1a1a1a; background: white; max-width: 1100px; margin: 2rem auto; padding: 0 1rem; overflow-wrap: anywhere }
+h1 { font-size: 1.6rem; line-height: 1.25; margin-bottom: 0 }
 h2 { font-size: 1.2rem; margin: 2rem 0 0.5rem }
 .figures { display: flex; flex-wrap: wrap; gap: 1rem 2rem }
-figure { margin: 0; width: 520px; max-width: 100%; break-inside: avoid }
-figcaption { color: #555; font-size: 13px }
+figure { margin: 0; width: 344px; max-width: 100%; break-inside: avoid }
+figure > svg { width: 100% }
+.large figure { width: 440px }
+h3 { font-size: 14px; margin: 0 }
+.marks { list-style: none; padding: 0; margin: 0 }
+.marks b { color: #d55e00 }
+.table { overflow-x: auto; overflow-wrap: normal }
+figcaption, .note { color: #555; font-size: 13px }
 .legend { font-size: 13px; display: flex; flex-wrap: wrap; gap: 0 1rem; margin-top: 0.4rem }
 .legend svg { margin-right: 0.3rem; vertical-align: middle }
 table { border-collapse: collapse; margin: 1rem 0; font-variant-numeric: tabular-nums }
@@ -33,9 +41,12 @@ th, td { padding: 0.15rem 0.8rem; text-align: right; border-bottom: 1px solid #d
 pre { font-size: 13px; overflow-x: auto }
 code { font-size: 13px; overflow-wrap: anywhere }
 .warning { border-left: 3px solid #e69f00; padding-left: 0.7rem }
+@media (max-width: 480px) { th, td { padding: 0.15rem 0.35rem; font-size: 13px } }
 @media print { details { display: none } }`
 
 const comparisonWidth = 120
+const plottedChecksMax = 24
+const checkNamesMax = 3
 
 export function renderStudyPage(report: StudyReport): string {
   const title = escapeHtml(report.question || report.file)
@@ -47,6 +58,7 @@ export function renderStudyPage(report: StudyReport): string {
     ...report.warnings.map(warning => `<p class="warning">Warning: ${escapeHtml(warning)}</p>`),
     comparisonHtml(report),
     ...plottedMeasures(report).map(measure => measureHtml(measure, fieldNamesOf(report))),
+    ...plottedSeries(report).map(series => seriesHtml(series, fieldNamesOf(report))),
     checksHtml(report),
     '</html>\n'
   ].join('\n')
@@ -78,24 +90,55 @@ function measureHtml(measure: Plotted, fields: readonly string[]): string {
     runHtml([...assignedTextsOf(variant), 'min'].join(', '), distribution.lowest),
     runHtml([...assignedTextsOf(variant), 'max'].join(', '), distribution.highest)
   ])
-  return `<section><h2>${escapeHtml(measure.name)}</h2><div class="figures">${figures.join('')}</div>${table}
+  return `<section><h2>${escapeHtml(measure.name)}</h2><div class="figures large">${figures.join('')}</div>${table}
 <details><summary>Open an extreme run</summary><ul>${extremes.join('')}</ul></details></section>`
 }
 
-function figureHtml({ svg, legend }: Figure, fields: readonly string[], caption: string): string {
+function seriesHtml(plotted: PlottedSeries, fields: readonly string[]): string {
+  const title = `<h2>${escapeHtml(plotted.name)}</h2>`
+  if (plotted.rows.every(({ series }) => series.median.every(value => value === null)))
+    return `<section>${title}<p>At no time did half of the runs have a value.</p></section>`
+  const figures = plotted.rows.map(({ variant, series }) => {
+    const label = assignedTextsOf(variant).map((text, index) => `${fields[index]}: ${text}`)
+    const marks = variant.marks.map((mark, index) => ({ ...mark, number: index + 1 }))
+    const items = marks.map(({ number, name }) => `<li><b>${number}</b> ${escapeHtml(name)}</li>`)
+    const runCount = series.runs.length
+    const scope = runCount < variant.seeds.length ? `This shows ${runCount} of ${variant.seeds.length} runs.` : ''
+    const caption = `<figcaption><ul class="marks">${items.join('')}</ul>${scope}</figcaption>`
+    return `<figure>${headingHtml(label.join(', '))}${plotSeries(plotted, series, marks)}${caption}</figure>`
+  })
+  const note = 'The line is the median, and the band holds 80% of the runs. Faults and other changes are orange.'
+  return `<section>${title}<p class="note">${note}</p><div class="figures">${figures.join('')}</div></section>`
+}
+
+const headingHtml = (text: string): string => (text === '' ? '' : `<h3>${escapeHtml(text)}</h3>`)
+
+function failureRatesHtml(report: StudyReport): string {
+  const [first, ...others] = fieldNamesOf(report)
+  if (first === undefined) return ''
+  const checks = failureRatesOf(report)
+  const figures = checks.slice(0, plottedChecksMax).map(rates => {
+    const caption = 'How often the check fails, among the runs with a verdict.'
+    return figureHtml(plotFailureRates(rates, first), others, caption, firstNames(rates.names, checkNamesMax))
+  })
+  const note = checks.length > plottedChecksMax ? `<p>Only the first ${plottedChecksMax} checks are plotted.</p>` : ''
+  return `<div class="figures large">${figures.join('')}</div>${note}`
+}
+
+function figureHtml({ svg, legend }: Figure, fields: readonly string[], caption: string, heading = ''): string {
   const entries = legend.map(({ label, color, dash }) => {
     const line = `<path d="M0 5H26" stroke="${color}" stroke-width="2" stroke-dasharray="${dash}"/>`
     return `<span><svg width="26" height="10">${line}</svg>${escapeHtml(label)}</span>`
   })
   const key =
     entries.length === 0 ? '' : `<div class="legend"><b>${escapeHtml(fields.join(', '))}</b>${entries.join('')}</div>`
-  return `<figure>${svg}${key}<figcaption>${caption}</figcaption></figure>`
+  return `<figure>${headingHtml(heading)}${svg}${key}<figcaption>${caption}</figcaption></figure>`
 }
 
 function tableHtml(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const rowHtml = (cells: readonly string[], tag: string): string =>
     `<tr>${cells.map(cell => `<${tag}>${escapeHtml(cell)}</${tag}>`).join('')}</tr>`
-  return `<table>${rowHtml(head, 'th')}${rows.map(row => rowHtml(row, 'td')).join('')}</table>`
+  return `<div class="table"><table>${rowHtml(head, 'th')}${rows.map(row => rowHtml(row, 'td')).join('')}</table></div>`
 }
 
 const runHtml = (label: string, run: RunReference | undefined): string =>
@@ -103,12 +146,13 @@ const runHtml = (label: string, run: RunReference | undefined): string =>
     ? ''
     : `<li>${escapeHtml(label)}: <code>${escapeHtml(run.command ?? `seed ${run.seed}`)}</code></li>`
 
-function checksHtml({ variants }: StudyReport): string {
-  const items = variants.flatMap(variant =>
+function checksHtml(report: StudyReport): string {
+  const items = report.variants.flatMap(variant =>
     variant.failures.map(failure => {
       const count = `failed in ${failure.seeds.length} of ${variant.seeds.length} runs`
       return runHtml([...assignedTextsOf(variant), `${failure.name} ${count}`].join(', '), failure)
     })
   )
-  return items.length === 0 ? '<p>No check failed in any run.</p>' : `<h2>Failures</h2><ul>${items.join('')}</ul>`
+  if (items.length === 0) return '<p>No check failed in any run.</p>'
+  return `<h2>Failures</h2>${failureRatesHtml(report)}<ul>${items.join('')}</ul>`
 }

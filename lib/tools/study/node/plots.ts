@@ -1,19 +1,18 @@
-// Draws the two plots of a measure with Observable Plot, as SVG that needs no script: its cumulative distributions, and
-// its median against the first varied field.
+// Plots the cumulative distributions of a measure, and its median or a check's failures against the first varied field.
 
 import * as Plot from '@observablehq/plot'
-import { parseHTML } from 'linkedom'
-import { parseDuration } from '../../../runtime/std/index.js'
-import { assignedTextsOf, type Plotted, statisticOf } from '../index.js'
+import { parseDuration, truncateToWidth } from '../../../runtime/std/index.js'
+import { assignedTextsOf, type FailureRates, type Plotted, statisticOf } from '../index.js'
+import type { Statistic, VariantReport } from '../report/index.js'
+import { centered, colors, draw, labelLengthMax, shorten } from './drawing.js'
 
-/** These are Okabe and Ito's colours, which colour-blind readers can tell apart. */
-const colors = ['#0072b2', '#d55e00', '#009e73', '#cc79a7', '#e69f00', '#56b4e9', '#000000', '#999999']
 /** Against the first field, only the dashes tell the lines apart, so that each colour keeps one meaning. */
 const seriesColor = '#333333'
 const dashes = ['none', '7 3', '2 3', '9 3 2 3']
 /** A curve has at most about this many corners, however many runs there are. */
 const cornersMax = 400
-const size = { width: 520, height: 340, marginTop: 32, marginBottom: 44, marginLeft: 52, marginRight: 24 }
+const ticksMax = 8
+const tickLengthMin = 5
 
 export interface Figure {
   readonly svg: string
@@ -28,12 +27,18 @@ export interface LegendEntry {
 
 type Row = Plotted['rows'][number]
 
-function draw(options: Plot.PlotOptions): string {
-  const { document } = parseHTML('<!doctype html><html><body></body></html>')
-  const svg = Plot.plot({ ...size, document, style: { fontSize: '13px' }, ...options })
-  svg.setAttribute('xmlns', 'http://www.w3.org/2000/svg')
-  return svg.outerHTML
+interface VariantRow {
+  readonly variant: VariantReport
 }
+
+const shareScale = (label: string): Plot.ScaleOptions => ({
+  label,
+  labelArrow: 'none',
+  domain: [0, 1],
+  tickFormat: '.0%',
+  ticks: 5,
+  grid: true
+})
 
 /** Long times are plotted in seconds. */
 function axisOf({ name, unit, rows }: Plotted): { label: string; divisor: number } {
@@ -42,8 +47,8 @@ function axisOf({ name, unit, rows }: Plotted): { label: string; divisor: number
   return isLong ? { label: `${name} (s)`, divisor: 1000 } : { label: `${name} (ms)`, divisor: 1 }
 }
 
-const firstOf = ({ variant }: Row): string => assignedTextsOf(variant)[0] ?? ''
-const othersOf = ({ variant }: Row): string => assignedTextsOf(variant).slice(1).join(', ')
+const firstOf = ({ variant }: VariantRow): string => assignedTextsOf(variant)[0] ?? ''
+const othersOf = ({ variant }: VariantRow): string => assignedTextsOf(variant).slice(1).join(', ')
 const distinct = (texts: readonly string[]): string[] => [...new Set(texts)]
 const cycle = (list: readonly string[], index: number): string => list[index % list.length] as string
 
@@ -64,15 +69,8 @@ export function plotDistributions(measure: Plotted): Figure {
     Plot.line(points, { curve: 'step-after', stroke: color, strokeDasharray: dash, strokeWidth: 1.8 })
   )
   const svg = draw({
-    x: { label, labelAnchor: 'center', labelArrow: 'none', zero: true, nice: true },
-    y: {
-      label: 'runs with at most this value',
-      labelArrow: 'none',
-      domain: [0, 1],
-      tickFormat: '.0%',
-      ticks: 5,
-      grid: true
-    },
+    x: { ...centered(label), zero: true, nice: true, ticks: 5 },
+    y: shareScale('runs with at most this value'),
     marks: [Plot.ruleY([0]), ...lines]
   })
   return { svg, legend: rows.length > 1 ? curves : [] }
@@ -96,33 +94,68 @@ function numericAxisOf(texts: readonly string[]): { positions: number[]; suffix:
   return durationsMs.length < texts.length ? undefined : { positions: durationsMs.map(ms => ms / 1000), suffix: ' (s)' }
 }
 
+/** Returns the scale of the first varied field, and the position of a variant on it. */
+function fieldAxisOf(rows: readonly VariantRow[], fieldName: string) {
+  const firsts = distinct(rows.map(firstOf))
+  const numeric = numericAxisOf(firsts)
+  const tickLength = Math.max(tickLengthMin, Math.floor(labelLengthMax / firsts.length))
+  const ticks = firsts.filter((_, index) => index % Math.ceil(firsts.length / ticksMax) === 0)
+  const tickFormat = (text: string): string => truncateToWidth(text, tickLength)
+  const scale =
+    numeric === undefined
+      ? ({ type: 'point', domain: firsts, ticks, tickFormat } as const)
+      : { zero: true, nice: true, ticks: 5 }
+  return {
+    scale: { ...centered(`${fieldName}${numeric?.suffix ?? ''}`), ...scale },
+    positionOf: (row: VariantRow) => numeric?.positions[firsts.indexOf(firstOf(row))] ?? firstOf(row)
+  }
+}
+
+/** Returns one line for each combination of the other fields. Its points are in the order of the axis. */
+function linesOf<R extends VariantRow>(rows: readonly R[], positionOf: (row: R) => number | string) {
+  return distinct(rows.map(othersOf)).map(label => {
+    const points = rows.filter(row => othersOf(row) === label).map(row => ({ ...row, x: positionOf(row) }))
+    return { label, points: points.sort((a, b) => (typeof a.x === 'number' ? a.x - Number(b.x) : 0)) }
+  })
+}
+
 /** The band covers all runs. A variant whose median is unknown has no point, and one with a timeout has no band. */
 export function plotAgainstField(measure: Plotted, fieldName: string): Figure {
   const { label, divisor } = axisOf(measure)
-  const firsts = distinct(measure.rows.map(firstOf))
-  const numeric = numericAxisOf(firsts)
-  const series = distinct(measure.rows.map(othersOf)).map((others, index) => {
-    const points = measure.rows
-      .filter(row => othersOf(row) === others)
-      .map(row => {
-        const [min, median, max] = (['min', 'median', 'max'] as const).map(
-          name => (statisticOf(row.distribution, name) ?? Number.NaN) / divisor
-        )
-        return { x: numeric?.positions[firsts.indexOf(firstOf(row))] ?? firstOf(row), min, median, max }
-      })
-    if (numeric !== undefined) points.sort((a, b) => Number(a.x) - Number(b.x))
-    return { label: others, color: seriesColor, dash: cycle(dashes, index), points }
-  })
-  const marks = series.flatMap(({ points, color, dash }) => [
-    Plot.areaY(points, { x: 'x', y1: 'min', y2: 'max', fill: color, fillOpacity: 0.09 }),
-    Plot.line(points, { x: 'x', y: 'median', stroke: color, strokeDasharray: dash, strokeWidth: 1.8 }),
-    Plot.dot(points, { x: 'x', y: 'median', fill: color, r: 3.5 })
+  const { scale, positionOf } = fieldAxisOf(measure.rows, fieldName)
+  const channelOf = (name: Statistic) => (row: Row) => (statisticOf(row.distribution, name) ?? Number.NaN) / divisor
+  const lines = linesOf(measure.rows, positionOf).map((line, index) => ({
+    ...line,
+    color: seriesColor,
+    dash: cycle(dashes, index)
+  }))
+  const marks = lines.flatMap(({ points, color, dash }) => [
+    Plot.areaY(points, { x: 'x', y1: channelOf('min'), y2: channelOf('max'), fill: color, fillOpacity: 0.09 }),
+    Plot.line(points, { x: 'x', y: channelOf('median'), stroke: color, strokeDasharray: dash, strokeWidth: 1.8 }),
+    Plot.dot(points, { x: 'x', y: channelOf('median'), fill: color, r: 3.5 })
   ])
-  const scale = numeric === undefined ? ({ type: 'point', domain: firsts } as const) : { zero: true, nice: true }
   const svg = draw({
-    x: { label: `${fieldName}${numeric?.suffix ?? ''}`, labelAnchor: 'center', labelArrow: 'none', ...scale },
-    y: { label, labelArrow: 'none', zero: true, nice: true, grid: true },
+    x: scale,
+    y: { label: shorten(label), labelArrow: 'none', zero: true, nice: true, grid: true, ticks: 5 },
     marks: [Plot.ruleY([0]), ...marks]
   })
-  return { svg, legend: series.length > 1 ? series : [] }
+  return { svg, legend: lines.length > 1 ? lines : [] }
+}
+
+/** Lines often coincide at 0% and 100%, so each has its own colour, dashes and size of dots. */
+export function plotFailureRates({ rows }: FailureRates, fieldName: string): Figure {
+  const { scale, positionOf } = fieldAxisOf(rows, fieldName)
+  const y = ({ failed, judged }: FailureRates['rows'][number]): number => failed / judged
+  const lines = linesOf(rows, positionOf).map((line, index) => ({
+    ...line,
+    color: cycle(colors, index),
+    dash: cycle(dashes, index),
+    radius: 3 + 2 * (index % 3)
+  }))
+  const marks = lines.flatMap(({ points, color, dash, radius }) => [
+    Plot.line(points, { x: 'x', y, stroke: color, strokeDasharray: dash, strokeWidth: 1.8 }),
+    Plot.dot(points, { x: 'x', y, stroke: color, r: radius })
+  ])
+  const svg = draw({ x: scale, y: shareScale('runs that fail'), marks: [Plot.ruleY([0]), ...marks] })
+  return { svg, legend: lines.length > 1 ? lines : [] }
 }

@@ -229,7 +229,7 @@ t.test('the health check node port reports whether the node has ready endpoints'
 })
 
 t.test("kube-proxy serves its health, mode and metrics on upstream's paths", async t => {
-  const isHealthy = { isEligible: true, nowMs: 0, mode: 'ipvs-rr', serviceChanges: 3, endpointChanges: 4 } as const
+  const isHealthy = { isEligible: true, nowMs: 0, mode: 'ipvs-rr', changes: { services: 3, endpoints: 4 } } as const
   const send = (port: keyof typeof statusPorts, request: string, status: Partial<ProxyStatus> = {}): string => {
     const { bytes, hangsUp } = proxyStatusResponse(port, pathOf(new TextEncoder().encode(request)), {
       ...isHealthy,

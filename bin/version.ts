@@ -1,0 +1,8 @@
+// Reads the version of the package.
+
+import { readFileSync } from 'node:fs'
+
+export function readVersion(): string {
+  const manifest = readFileSync(new URL('../../package.json', import.meta.url), 'utf8')
+  return (JSON.parse(manifest) as { readonly version: string }).version
+}

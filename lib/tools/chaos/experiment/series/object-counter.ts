@@ -1,0 +1,50 @@
+// Counts the objects or components that pass a condition's tests, without a request to the API. So the count goes on
+// while the API is overloaded or down, and adds nothing to its load.
+
+import type { Resource } from '../../../../kubernetes/client/index.js'
+import { names } from '../../../../kubernetes/names/index.js'
+import { matchesLabels, parseLabelSelector } from '../../../../kubernetes/object/index.js'
+import type { TracedObject } from '../../../../runtime/trace/index.js'
+import type { ExperimentApiClient } from '../api-client.js'
+import { awaitResult, type ExperimentHost, ExperimentRunError, type Task } from '../cluster-interface.js'
+import type { ConditionObserver } from '../condition-observer.js'
+import {
+  type ConditionItem,
+  countPassing,
+  type ExperimentCondition,
+  type ObjectSelection
+} from '../expected-condition.js'
+
+export interface CounterContext {
+  readonly host: ExperimentHost
+  readonly objects: ExperimentApiClient
+  readonly observer: ConditionObserver
+}
+
+function storagePrefixOf({ group, plural }: Resource): string {
+  const builtIn = Object.values(names).find(row => row.group === group && row.plural === plural)
+  return builtIn?.storagePrefix ?? `${group}/${plural}`
+}
+
+/** Returns null while the store cannot be read. Throws an `ExperimentRunError` if there is nothing to count. */
+export function* countItems(context: CounterContext, condition: ExperimentCondition): Task<number | null> {
+  const { of: selection } = condition
+  const items = 'parts' in selection ? yield* context.observer.select(condition) : yield* readStored(context, selection)
+  return typeof items === 'object' ? countPassing(condition, items) : null
+}
+
+function* readStored({ host, objects }: CounterContext, selection: ObjectSelection): Task<ConditionItem[] | undefined> {
+  const resource = objects.findResource(selection.resource)
+  if (resource === undefined)
+    throw new ExperimentRunError(
+      `the cluster has no resource ${selection.resource}: \`kubectl api-resources\` lists them`
+    )
+  const stored = yield* awaitResult(host.storedObjects(storagePrefixOf(resource)))
+  const selector = parseLabelSelector(selection.selector)
+  const isSelected = ({ metadata: { name, namespace, labels } }: TracedObject): boolean =>
+    (!resource.namespaced || namespace === selection.namespace) &&
+    (selection.name ?? name) === name &&
+    selector.ok &&
+    matchesLabels(selector.selector, labels as Readonly<Record<string, string>> | undefined)
+  return stored?.filter(isSelected)
+}

@@ -1,0 +1,134 @@
+// Records the series of one run, once in each second of the host's time. It only observes, so a simulated run is the
+// same with and without its series.
+//
+// A series that names something unknown has no values, and a warning says why.
+
+import { awaitResult, ExperimentRunError, type Task } from '../cluster-interface.js'
+import type { ExperimentCondition } from '../expected-condition.js'
+import type { Series } from '../experiment.js'
+import { MetricReader, type SeriesUnit } from './metric-reader.js'
+import { type CounterContext, countItems } from './object-counter.js'
+import { PointRecorder, type Points, sampleEveryMs } from './points.js'
+
+export interface SeriesResult extends Points {
+  readonly name: string
+  /** This is absent if no component had the metric. */
+  readonly unit?: SeriesUnit | undefined
+}
+
+/** A fault, or another step that changes the cluster. The times are the host's, from the first step. */
+export interface SeriesMark {
+  /** The step's place in the file, such as `steps[2]`. */
+  readonly path: string
+  readonly name: string
+  readonly atMs: number
+  readonly untilMs: number
+}
+
+interface RunState {
+  readonly startedMs: number
+  isFinished(): boolean
+  isSkippingTime(): boolean
+}
+
+interface Recording {
+  readonly name: string
+  readonly recorder: PointRecorder
+  readonly source: MetricReader | ExperimentCondition
+  /** Why the last count has failed. */
+  error?: string
+}
+
+export class SeriesRecorder {
+  readonly #context: CounterContext
+  readonly #recordings: readonly Recording[]
+  readonly #readers: readonly MetricReader[]
+  /** The scrapes are read in order, although a later one can return sooner on threads. */
+  #scrapesRead = 0
+  #scrapesBegun = 0
+
+  constructor(context: CounterContext, series: readonly Series[]) {
+    this.#context = context
+    this.#recordings = series.map(each => ({
+      name: each.name,
+      recorder: new PointRecorder(),
+      source: 'metric' in each ? new MetricReader(each) : each.condition
+    }))
+    this.#readers = this.#recordings.flatMap(({ source }) => (source instanceof MetricReader ? source : []))
+  }
+
+  /** A slow sample does not delay the next one. */
+  *run({ startedMs, isFinished, isSkippingTime }: RunState): Task<boolean> {
+    const samples = new Set<Task<void>>()
+    let hasSkipped = false
+    for (let dueMs = 0; this.#recordings.length > 0; yield) {
+      const elapsedMs = this.#context.host.nowMs() - startedMs
+      hasSkipped ||= isSkippingTime()
+      // The tolerance is for the rounding of virtual time.
+      if (elapsedMs >= dueMs - 1) {
+        const atMs = Math.max(dueMs, Math.floor(elapsedMs / sampleEveryMs) * sampleEveryMs)
+        for (const sample of this.#sample(atMs, elapsedMs, hasSkipped)) samples.add(sample)
+        dueMs = atMs + sampleEveryMs
+        hasSkipped = false
+      }
+      for (const sample of samples) if (sample.next().done === true) samples.delete(sample)
+      if (isFinished()) break
+    }
+    for (const sample of samples) yield* sample
+    return true
+  }
+
+  get results(): SeriesResult[] {
+    return this.#recordings.map(({ name, recorder, source }) => {
+      const { everyMs, values } = recorder.points
+      if (!(source instanceof MetricReader)) return { name, unit: 'count', everyMs, values }
+      const isMistaken = source.findMistake() !== undefined
+      return { name, unit: source.unit, everyMs, values: isMistaken ? values.map(() => null) : values }
+    })
+  }
+
+  get warnings(): string[] {
+    return this.#recordings.flatMap(({ name, recorder, source, error }) => {
+      const { values } = recorder.points
+      if (values.length === 0) return []
+      const isMetric = source instanceof MetricReader
+      const mistake = isMetric ? source.findMistake() : error
+      if (mistake !== undefined && (isMetric || values.every(value => value === null)))
+        return `the series "${name}" is empty, because ${mistake}`
+      const unmatched = isMetric ? source.findUnmatched() : undefined
+      return unmatched === undefined ? [] : `the series "${name}" counted nothing, because ${unmatched}`
+    })
+  }
+
+  /** `atMs` is the whole second to which the values belong. */
+  #sample(atMs: number, elapsedMs: number, hasSkipped: boolean): Task<void>[] {
+    const counts = this.#recordings.flatMap(recording =>
+      recording.source instanceof MetricReader ? [] : [this.#count(recording, recording.source, atMs)]
+    )
+    return this.#readers.length === 0 ? counts : [...counts, this.#scrape(atMs, elapsedMs, hasSkipped)]
+  }
+
+  *#count(recording: Recording, condition: ExperimentCondition, atMs: number): Task<void> {
+    try {
+      recording.recorder.add(atMs, yield* countItems(this.#context, condition))
+    } catch (error) {
+      if (!(error instanceof ExperimentRunError)) throw error
+      recording.error = error.message
+      recording.recorder.add(atMs, null)
+    }
+  }
+
+  /** The work of time that a `clock` step has skipped gives no rate. */
+  *#scrape(atMs: number, elapsedMs: number, hasSkipped: boolean): Task<void> {
+    const turn = this.#scrapesBegun++
+    const names = this.#readers.flatMap(({ familyNames }) => familyNames)
+    const scrapes = yield* awaitResult(this.#context.host.scrape(names), 'series')
+    while (this.#scrapesRead < turn) yield
+    for (const { source, recorder } of this.#recordings) {
+      if (!(source instanceof MetricReader)) continue
+      if (hasSkipped) source.restart()
+      recorder.add(atMs, source.read(scrapes, elapsedMs))
+    }
+    this.#scrapesRead++
+  }
+}
