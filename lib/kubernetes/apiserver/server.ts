@@ -141,6 +141,7 @@ export class ApiServer {
       },
       onLoaded(isReload) {
         if (isReload) server.#expireWatches()
+        server.components.flowControl.objectCounts.refresh()
         cache.notifyListeners(cache.cachers)
       },
       onStoreLost: () => this.dropWatches()

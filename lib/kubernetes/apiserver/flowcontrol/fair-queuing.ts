@@ -3,6 +3,9 @@
 //
 // A request never waits if enough seats are free and no other request is ahead of it. Waiting flows get equal shares of
 // seat time. While no request is waiting, a new request bypasses the queues.
+//
+// As upstream, a queue is charged for a request's duration only when that request ends, and for only one of a write's
+// seats. Busy queues then fall behind the virtual clock, and the order approaches first come, first served.
 
 import { DemandMeter, type DemandStats } from './demand-meter.js'
 import { shuffleShard } from './shuffle-sharding.js'
@@ -12,8 +15,11 @@ export interface SeatRequest {
   /** Requests of the same flow share one shuffle-sharded set of queues, called a hand. */
   readonly flow: string
   readonly seats: number
+  /** If this is positive, the request needs one seat, and then all its seats for this long after it has ended. */
+  readonly additionalMs?: number
   state: 'new' | 'waiting' | 'served' | 'gone'
   queue?: Queue
+  arrivalVirtualTime?: number
   dispatchedMs?: number
 }
 
@@ -25,8 +31,8 @@ export interface QueuingConfig {
 
 interface Queue {
   readonly waiting: Set<SeatRequest>
-  seatsWaiting: number
-  executing: number
+  waitingWork: number
+  seatsInUse: number
   /** The work that this queue has dispatched so far, in seat-milliseconds. It determines which queue is served next. */
   virtualStart: number
 }
@@ -39,6 +45,18 @@ export interface Clock {
 const estimatedDurationMs = 3
 const cachedHandsMax = 4096
 
+const initialSeatsOf = ({ seats, additionalMs = 0 }: SeatRequest): number => (additionalMs > 0 ? 1 : seats)
+/** Work is measured in seat-milliseconds. */
+const estimatedWorkOf = (request: SeatRequest): number =>
+  initialSeatsOf(request) * estimatedDurationMs + request.seats * (request.additionalMs ?? 0)
+const isActive = ({ waiting, seatsInUse }: Queue): boolean => waiting.size > 0 || seatsInUse > 0
+
+/** A queue earns no credit from before the arrival of its first request. */
+function boundVirtualStart(queue: Queue): void {
+  const [first] = queue.waiting
+  queue.virtualStart = Math.max(queue.virtualStart, first?.arrivalVirtualTime ?? queue.virtualStart)
+}
+
 export class QueueSet {
   readonly #clock: Clock
   /** The seat limit, which is infinite for an exempt level. */
@@ -47,11 +65,9 @@ export class QueueSet {
   #queuing: QueuingConfig | undefined
   readonly #queues = new Map<number, Queue>()
   readonly #hands = new Map<string, readonly number[]>()
-  /**
-   * The virtual start time of the queue that was served last. A newly active queue starts from here, so it earns no
-   * credit while idle.
-   */
+  /** The work that each active queue would have had by now, if they all had equal shares of the seats. */
   #virtualTime = 0
+  #virtualTimeAtMs = 0
   #waiting = 0
   #seatsWaiting = 0
   #seatsInUse = 0
@@ -83,6 +99,7 @@ export class QueueSet {
 
   /** Applies a new configuration, and returns the waiting requests that were dispatched as a result. */
   configure(limit: number, queuing: QueuingConfig | undefined): readonly SeatRequest[] {
+    this.#advanceVirtualTime()
     this.#limit = limit
     if (queuing?.queues !== this.#queuing?.queues || queuing?.handSize !== this.#queuing?.handSize) this.#hands.clear()
     this.#queuing = queuing
@@ -97,11 +114,14 @@ export class QueueSet {
       return true
     }
     if (this.#queuing === undefined) return false
+    this.#advanceVirtualTime()
     const queue = this.#queueFor(request.flow, this.#queuing)
     if (this.#seatsInUse >= this.#limit && queue.waiting.size >= this.#queuing.queueLengthLimit) return false
-    if (queue.waiting.size === 0) queue.virtualStart = Math.max(queue.virtualStart, this.#virtualTime)
+    if (!isActive(queue)) queue.virtualStart = this.#virtualTime
+    request.arrivalVirtualTime = this.#virtualTime
     queue.waiting.add(request)
-    queue.seatsWaiting += request.seats
+    queue.waitingWork += estimatedWorkOf(request)
+    boundVirtualStart(queue)
     this.#waiting++
     this.#seatsWaiting += request.seats
     this.#demand.add(request.seats)
@@ -118,18 +138,36 @@ export class QueueSet {
   release(request: SeatRequest): readonly SeatRequest[] {
     const { state, queue, seats } = request
     if (state === 'gone' || state === 'new') return noRequests
+    if (this.#waiting > 0) this.#advanceVirtualTime()
     request.state = 'gone'
     this.#demand.add(-seats)
     if (state === 'waiting') this.#dequeue(request)
     else {
       this.#seatsInUse -= seats
       if (queue !== undefined) {
-        queue.executing--
+        queue.seatsInUse -= seats
         // Replace the estimated duration with the actual one.
-        queue.virtualStart += seats * (this.#clock.nowMs - (request.dispatchedMs ?? 0) - estimatedDurationMs)
+        const durationMs = this.#clock.nowMs - (request.dispatchedMs ?? 0) - (request.additionalMs ?? 0)
+        queue.virtualStart += initialSeatsOf(request) * (durationMs - estimatedDurationMs)
       }
     }
+    if (queue !== undefined) boundVirtualStart(queue)
     return this.#waiting === 0 ? this.#resetQueues() : this.#dispatchWaiting()
+  }
+
+  /** Call this before the queues or the limit change. The seats of requests that bypassed the queues do not count. */
+  #advanceVirtualTime(): void {
+    const { nowMs } = this.#clock
+    const elapsedMs = nowMs - this.#virtualTimeAtMs
+    this.#virtualTimeAtMs = nowMs
+    let activeCount = 0
+    let bypassingSeats = this.#seatsInUse
+    for (const queue of this.#queues.values()) {
+      if (isActive(queue)) activeCount++
+      bypassingSeats -= queue.seatsInUse
+    }
+    const seats = Math.min(this.#seatsInUse + this.#seatsWaiting, this.#limit) - bypassingSeats
+    if (activeCount > 0 && seats > 0) this.#virtualTime += (elapsedMs * seats) / activeCount
   }
 
   /** As upstream, a request that needs more seats than the level has may run when no other request is running. */
@@ -145,7 +183,7 @@ export class QueueSet {
   #dequeue(request: SeatRequest): void {
     const queue = request.queue as Queue
     queue.waiting.delete(request)
-    queue.seatsWaiting -= request.seats
+    queue.waitingWork = queue.waiting.size === 0 ? 0 : queue.waitingWork - estimatedWorkOf(request)
     this.#waiting--
     this.#seatsWaiting -= request.seats
   }
@@ -159,9 +197,9 @@ export class QueueSet {
       this.#dequeue(first)
       this.#dispatch(first)
       first.dispatchedMs = this.#clock.nowMs
-      this.#virtualTime = queue.virtualStart
-      queue.virtualStart += first.seats * estimatedDurationMs
-      queue.executing++
+      queue.virtualStart += estimatedWorkOf(first)
+      queue.seatsInUse += first.seats
+      boundVirtualStart(queue)
       // Move the queue to the end, so that the most recently served queue loses a tie.
       this.#queues.delete(index)
       this.#queues.set(index, queue)
@@ -177,7 +215,7 @@ export class QueueSet {
     for (const [index, queue] of this.#queues) {
       const [first] = queue.waiting
       if (first === undefined) continue
-      const end = queue.virtualStart + first.seats * estimatedDurationMs
+      const end = queue.virtualStart + estimatedWorkOf(first)
       if (end >= bestEnd) continue
       best = [index, queue, first]
       bestEnd = end
@@ -195,11 +233,11 @@ export class QueueSet {
     }
     let best = hand[0] as number
     for (const index of hand)
-      if ((this.#queues.get(index)?.seatsWaiting ?? 0) < (this.#queues.get(best)?.seatsWaiting ?? 0)) best = index
+      if ((this.#queues.get(index)?.waitingWork ?? 0) < (this.#queues.get(best)?.waitingWork ?? 0)) best = index
     const queue = this.#queues.get(best) ?? {
       waiting: new Set(),
-      seatsWaiting: 0,
-      executing: 0,
+      waitingWork: 0,
+      seatsInUse: 0,
       virtualStart: this.#virtualTime
     }
     this.#queues.set(best, queue)

@@ -22,6 +22,7 @@ import type { CacheReader } from '../storage/storage-dependencies.js'
 import { QueueSet, type QueuingConfig, type SeatRequest } from './fair-queuing.js'
 import { distinguisherOf, matchesFlowSchema } from './flow-schemas.js'
 import { type FlowRejectionReason, FlowSchemaCounters, flowControlMetricFamilies } from './metrics.js'
+import { ObjectCounts } from './object-counts.js'
 import { readFlowControlConfig, referencesLevel } from './read-effective-configuration.js'
 import { RetryAfterTracker } from './retry-after.js'
 import { allocateSeats, computeSeatShares, type SeatShare, seatsTotal } from './seat-allocation.js'
@@ -91,6 +92,7 @@ const isUrgent = (seat: Seat, { resource, namespace }: AuthorizationAttributes):
 
 export class FlowControl {
   readonly slices: TimeSlices
+  readonly objectCounts: ObjectCounts
   readonly #ctx: ServerContext
   readonly #reader: CacheReader
   readonly #watches: WatchCounter
@@ -106,6 +108,7 @@ export class FlowControl {
     this.#watches = watches
     this.#ctx = reader.ctx
     this.#reader = reader
+    this.objectCounts = new ObjectCounts(reader)
     this.slices = new TimeSlices(reader.ctx)
     for (const kind of [flowSchemaKind, priorityLevelConfigurationKind] as readonly unknown[] as readonly Kind[])
       reader.cache.subscribe(kind, () => {
@@ -120,6 +123,7 @@ export class FlowControl {
   /** The actor must call this when its timer `borrowing` fires. */
   borrowPeriodically(): void {
     this.start()
+    this.objectCounts.refresh()
     if (this.#isStale) this.#configure()
     else this.#rebalance()
   }
@@ -173,7 +177,7 @@ export class FlowControl {
     const { level, schema } = classification
     // An exempt write waits for no seat, so counting its watchers is not worth the time.
     const write = level.share.isExempt ? undefined : estimateWrite(this.#reader, this.#watches, target, level.widthMax)
-    const seats = write?.seats ?? estimateSeats(this.#reader, target, level.widthMax)
+    const seats = write?.seats ?? estimateSeats(this.#reader, this.objectCounts, target, level.widthMax)
     const additionalMs = write?.additionalMs ?? 0
     const flow =
       level.queuing === undefined ? '' : `${schema.metadata.name} ${distinguisherOf(schema, user, attributes)}`

@@ -6,6 +6,7 @@
 import type { RequestTarget } from '../request/request-info.js'
 import type { CacheReader } from '../storage/storage-dependencies.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
+import type { ObjectCounts } from './object-counts.js'
 
 const bytesPerSeat = 100_000
 /** A list from the cache is written in chunks, so at most this much of it is in memory at once. */
@@ -49,6 +50,7 @@ type Query = RequestTarget['query']
 
 export function estimateSeats(
   { catalogue, cache, gates }: CacheReader,
+  counts: Pick<ObjectCounts, 'of'>,
   { resource, query }: RequestTarget,
   seatsMax: number
 ): number {
@@ -57,7 +59,7 @@ export function estimateSeats(
   const readsAll = isList || (resource.verb === 'watch' && countsAsList(query, gates))
   const served = readsAll ? catalogue.get(resource.group, resource.version, resource.resource) : undefined
   if (served === undefined) return 1
-  const { size, bytes } = cache.cacherOf(served.stored)
+  const { size, bytes } = counts.of(cache.cacherOf(served.stored))
   if (bytes <= bytesPerSeat) return 1
   const limit = Number(query.get('limit') ?? 0)
   const pageBytes = limit > 0 && limit < size ? (bytes * limit) / size : bytes

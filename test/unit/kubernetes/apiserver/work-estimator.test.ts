@@ -1,17 +1,17 @@
-// Tests how many seats a list or a watch takes.
+// Tests how many seats a request takes.
 
 import t from 'tap'
-import { estimateSeats } from '../../../../lib/kubernetes/apiserver/flowcontrol/work-estimator.js'
+import { estimateSeats, estimateWrite } from '../../../../lib/kubernetes/apiserver/flowcontrol/work-estimator.js'
 
 /** The kind has 1,000 objects of 20 kB. */
 function seatsOf(verb: string, query: string, hasLegacyWatchSeats = false): number {
   const reader = {
     catalogue: { get: () => ({}) },
-    cache: { cacherOf: () => ({ size: 1_000, bytes: 20_000_000 }) },
+    cache: { cacherOf: () => ({}) },
     gates: { has: () => hasLegacyWatchSeats }
   }
   const target = { resource: { verb, name: '' }, query: new Map(new URLSearchParams(query)) }
-  return estimateSeats(reader, target, 100)
+  return estimateSeats(reader, { of: () => ({ size: 1_000, bytes: 20_000_000 }) }, target, 100)
 }
 
 t.test(
@@ -37,4 +37,17 @@ t.test('a watch counts as a list if it asks for initial events, and in 1.37 also
   t.equal(seatsOf('watch', 'resourceVersion=0'), 1)
   t.equal(seatsOf('watch', 'resourceVersion=0', true), 10)
   t.equal(seatsOf('watch', 'resourceVersion=7', true), 1)
+})
+
+t.test('a write takes a seat for each ten watchers, and keeps them longer if it gets fewer', async t => {
+  const reader = { catalogue: { get: () => ({}) }, cache: { cacherOf: () => ({}) } }
+  const estimate = (verb, watchCount, seatsMax, subresource = '') =>
+    estimateWrite(reader, { countInterested: () => watchCount }, { resource: { verb, subresource } }, seatsMax)
+  t.strictSame(estimate('patch', 9, 100), { seats: 1, additionalMs: 0 })
+  t.strictSame(estimate('patch', 10, 100), { seats: 1, additionalMs: 5 })
+  t.strictSame(estimate('create', 41, 100), { seats: 5, additionalMs: 5 })
+  t.strictSame(estimate('delete', 1_000, 100), { seats: 10, additionalMs: 50 })
+  t.strictSame(estimate('update', 1_000, 4), { seats: 4, additionalMs: 125 })
+  t.equal(estimate('get', 1_000, 100), undefined)
+  t.equal(estimate('create', 1_000, 100, 'token'), undefined)
 })
