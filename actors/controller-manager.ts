@@ -11,10 +11,9 @@
 // The logic is in lib/kubernetes/controllers/leader-elected-controllers.ts.
 
 import { cryptoPort } from '../lib/io/crypto/index.js'
-import type { CandidateProtocol } from '../lib/kubernetes/client/index.js'
+import type { CandidateProtocol, CpuOwnerProtocol } from '../lib/kubernetes/client/index.js'
 import {
   type ControllerManagerConfig,
-  type CpuOwnerProtocol,
   LeaderElectedControllers,
   selectControllers
 } from '../lib/kubernetes/controllers/index.js'

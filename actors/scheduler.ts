@@ -11,6 +11,7 @@ import {
   type ApiRef,
   type CandidateProtocol,
   type ClientTiming,
+  type CpuOwnerProtocol,
   Holds,
   LeaderElector
 } from '../lib/kubernetes/client/index.js'
@@ -46,7 +47,7 @@ export interface SchedulerArgs extends CandidateStart {
   readonly election?: ElectionSettings
 }
 
-export interface SchedulerProtocol extends CandidateProtocol, CpuProtocol, GracefullyStoppable {
+export interface SchedulerProtocol extends CandidateProtocol, CpuProtocol, CpuOwnerProtocol, GracefullyStoppable {
   /** Returns the number of pending pods in each section of the scheduling queue. */
   queued(): Readonly<Record<string, number>>
 }
@@ -123,6 +124,9 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
   },
   on: {
     cpuUsed: (ctx, { cpu }, { cores }) => cpu?.handleReport(ctx.from, cores),
+    *spend(_ctx, { cpu }, { workMs }) {
+      if (cpu !== undefined) yield* cpu.spend(workMs)
+    },
     queued: (_ctx, { core }) => core.queue.counts(),
     identity: (_ctx, { elector }) => elector.identity,
     sigterm: (ctx, { elector }) => elector.resign(() => ctx.stop('it was stopped'))

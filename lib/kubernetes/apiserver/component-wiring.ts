@@ -112,6 +112,7 @@ export function createComponents(ctx: ServerContext, options: ServerOptions) {
     audit,
     shutdown,
     flags: flagsOf(options),
+    cpu: work?.cpu,
     startedMs: ctx.clusterMs
   }
   const paths: NonResourceContext = { discovery: { ...aggregation, virtuals }, monitoring, authentication }

@@ -51,3 +51,9 @@ export interface ApiResponse {
   /** The work that upstream's informer has with this list, if work has a price. */
   readonly informerWorkMs?: number
 }
+
+/** The controller manager and the scheduler accept this, for the work of their informers. */
+export interface CpuOwnerProtocol {
+  /** Replies when the cores have done this much work. */
+  spend(work: { readonly workMs: number }): void
+}

@@ -3,7 +3,7 @@
 
 export { deletionOf, lastChangeOf, lastChangeOfNamed } from '../aspects/index.js'
 export { ApiClient, type ClientContext, type ClientTiming } from './api-client.js'
-export type { ApiProtocol, ApiRef, ApiRequest, ApiResponse } from './api-protocol.js'
+export type { ApiProtocol, ApiRef, ApiRequest, ApiResponse, CpuOwnerProtocol } from './api-protocol.js'
 export { BackOff } from './back-off.js'
 export { EventRecorder } from './event-recorder.js'
 export { EventSeriesRecorder } from './event-series-recorder.js'

@@ -102,6 +102,5 @@ export const findController = (name: string): ControllerDefinition | undefined =
 
 export { type ControllerDefinition, ControllerScope, type ReconcileResult } from './controller-framework.js'
 export { type ControllerManagerConfig, LeaderElectedControllers } from './leader-elected-controllers.js'
-export type { CpuOwnerProtocol } from './options.js'
 export { type ControllerOptions, controllerDefaults, optionsFor } from './options.js'
 export { createScopeState, type ScopeState, scopeHandlers } from './wake-controller-on-messages.js'

@@ -5,6 +5,7 @@
 
 import type { Context, Delay } from '../../runtime/actor/index.js'
 import { Cpu, type CpuOptions, type Ref } from '../../runtime/actor/index.js'
+import type { CpuOwnerProtocol } from '../client/index.js'
 import { ApiClient, type ApiRef, type ElectionTiming, LeaderElector } from '../client/index.js'
 import { type CandidateStart, candidateOf, isHeldByOtherMember } from '../names/index.js'
 import type { ControllerDefinition } from './controller-framework.js'
@@ -12,7 +13,7 @@ import { ControllerSupervisor } from './controller-supervisor.js'
 import type { ControllerSelection } from './controllers-flag.js'
 import { type EnabledControllers, findEnabledControllers } from './enabled-controllers.js'
 import { LazyControllerStarter } from './lazy-start.js'
-import type { ControllerOptions, CpuOwnerProtocol } from './options.js'
+import type { ControllerOptions } from './options.js'
 
 export interface ControllerManagerConfig extends CandidateStart {
   /** Without this, work has no price. */

@@ -4,7 +4,7 @@
 import type { Firewall } from '../../io/sockets/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import type { IpFamily } from '../../runtime/std/index.js'
-import { type ClientTiming, type RateLimit, retryLimitDefault } from '../client/index.js'
+import { type ClientTiming, type CpuOwnerProtocol, type RateLimit, retryLimitDefault } from '../client/index.js'
 import type { GateConfig } from '../feature-gates/index.js'
 import { type ManagerFlagValues, mapManagerFlags } from '../manager-flags/index.js'
 import type { RouterProtocol, RouteTable } from '../network/index.js'
@@ -13,11 +13,6 @@ import type { RouterProtocol, RouteTable } from '../network/index.js'
 export interface ControllerNetworkProtocol {
   fence(firewall: Firewall): void
   route(table: RouteTable): ReturnType<RouterProtocol['route']>
-}
-
-export interface CpuOwnerProtocol {
-  /** Replies when the cores have done this much work. */
-  spend(work: { readonly workMs: number }): void
 }
 
 export interface ControllerOptions extends ManagerFlagValues {

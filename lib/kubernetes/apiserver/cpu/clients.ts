@@ -9,8 +9,8 @@ import type { ResourceCall } from '../request/resource-request-and-response.js'
 export interface Watcher {
   /** This is undefined if the watch has no price. */
   readonly encoding: Encoding | undefined
-  /** The machine of the controller manager whose shared informer the watch stands for. */
-  readonly sharedOn: string | undefined
+  /** The address of the controller manager or scheduler whose shared informer the watch stands for. */
+  readonly sharedBy: string | undefined
   readonly isTool: boolean
 }
 
@@ -19,19 +19,20 @@ export const isTool = (user: User | undefined, from: string | undefined): boolea
   from !== undefined && user?.name === 'system:root'
 
 /**
- * Returns the machine of a controller's informer. Here each controller has its own, whereas upstream's share one for
- * each kind.
+ * Returns the control plane component to which an informer belongs. Here each controller has its own informers, whereas
+ * upstream's share one for each kind.
  */
 export function sharedInformerOf({ user: { name }, from, accepted }: ResourceCall): string | undefined {
   if (from === undefined || accepted.light !== true) return undefined
+  if (name === 'system:kube-scheduler') return `${machineOf(from)}/scheduler`
   const isController =
     name === 'system:kube-controller-manager' || name.startsWith('system:serviceaccount:kube-system:')
-  return isController ? machineOf(from) : undefined
+  return isController ? `${machineOf(from)}/controller-manager` : undefined
 }
 
 export const watcherOf = (call: ResourceCall): Watcher => ({
   encoding: call.work?.encoding,
-  sharedOn: sharedInformerOf(call),
+  sharedBy: sharedInformerOf(call),
   isTool: isTool(call.user, call.from)
 })
 
@@ -44,9 +45,9 @@ export class SharedLists {
   readonly #payers = new Map<string, { readonly from: string | undefined; readonly atMs: number }>()
 
   isPaidByAnother(call: ResourceCall, selectionKey: string, nowMs: number): boolean {
-    const machine = sharedInformerOf(call)
-    if (machine === undefined) return false
-    const key = `${machine} ${selectionKey}`
+    const component = sharedInformerOf(call)
+    if (component === undefined) return false
+    const key = `${component} ${selectionKey}`
     const payer = this.#payers.get(key)
     if (payer !== undefined && payer.from !== call.from && nowMs - payer.atMs < sharedListMs) return true
     if (this.#payers.size >= sharedListsMax) this.#payers.clear()

@@ -11,13 +11,19 @@ export interface MatchedEvents {
   readonly jsonBytes: number
 }
 
+export function totalOf(events: readonly CacheEvent[]): MatchedEvents {
+  let jsonBytes = 0
+  for (const { entry } of events) jsonBytes += entry.jsonBytes
+  return { count: events.length, jsonBytes }
+}
+
 export class EventCosts {
   readonly #server: ServerWork
   readonly #resource: string
   /** A change is encoded once for all watchers, so this counts the events that have been paid for. */
   readonly #encodedCounts: Record<Encoding, number> = { Json: 0, Protobuf: 0 }
   #eventCount = Number.POSITIVE_INFINITY
-  #managers: string[] | undefined
+  #servedComponents: string[] | undefined
   #workMs = 0
 
   constructor(server: ServerWork, resource: string) {
@@ -27,19 +33,21 @@ export class EventCosts {
 
   /** Charges for bringing the changes into the watch cache. */
   decode(events: readonly CacheEvent[]): void {
-    let jsonBytes = 0
-    for (const { entry } of events) jsonBytes += entry.jsonBytes
     this.#eventCount = events.length
-    this.charge(this.#costMs('cacheEvent', { count: events.length, jsonBytes }))
+    this.charge(this.#costMs('cacheEvent', totalOf(events)))
   }
 
-  /** Returns how many watchers upstream has for a group of this size that receives events. */
-  countWatchers({ sharedOn }: Watcher, size: number): number {
-    if (sharedOn === undefined) return size
-    this.#managers ??= []
-    if (this.#managers.includes(sharedOn)) return 0
-    this.#managers.push(sharedOn)
-    return 1
+  /**
+   * Returns the work for each watcher of a group. A shared informer counts once, and its component pays for decoding
+   * the events.
+   */
+  sendMs({ sharedBy }: Watcher, groupSize: number, matched: MatchedEvents): number {
+    if (sharedBy === undefined) return this.#costMs('sendEvent', matched)
+    this.#servedComponents ??= []
+    if (this.#servedComponents.includes(sharedBy)) return 0
+    this.#servedComponents.push(sharedBy)
+    this.#server.informers.add(sharedBy, this.#costMs('informerItem', matched))
+    return this.#costMs('sendEvent', matched) / groupSize
   }
 
   skip(count: number): void {
@@ -51,11 +59,6 @@ export class EventCosts {
     const count = Math.min(matched.count, this.#eventCount - this.#encodedCounts[encoding])
     this.#encodedCounts[encoding] += count
     return (this.#costMs(`encodeEvent${encoding}`, matched) * count) / matched.count
-  }
-
-  /** Returns the work for one watcher. */
-  sendMs(matched: MatchedEvents): number {
-    return this.#costMs('sendEvent', matched)
   }
 
   /** Returns the time until the work is done. */

@@ -4,6 +4,7 @@ import { Cpu, type CpuOptions } from '../../../runtime/actor/index.js'
 import type { ServerContext } from '../context/actor-protocol.js'
 import type { StoreClient } from '../storage/store-client.js'
 import { SharedLists } from './clients.js'
+import { InformerWork } from './informer-work.js'
 import { OverloadReporter } from './overload-reporter.js'
 
 export interface ServerWork {
@@ -12,6 +13,7 @@ export interface ServerWork {
   readonly store: Pick<StoreClient, 'sparedReadsMs'>
   readonly overload: OverloadReporter
   readonly sharedLists: SharedLists
+  readonly informers: InformerWork
 }
 
 export const createServerWork = (ctx: ServerContext, store: StoreClient, options: CpuOptions): ServerWork => ({
@@ -19,5 +21,6 @@ export const createServerWork = (ctx: ServerContext, store: StoreClient, options
   cpu: new Cpu(ctx, options),
   store,
   overload: new OverloadReporter(ctx),
-  sharedLists: new SharedLists()
+  sharedLists: new SharedLists(),
+  informers: new InformerWork(ctx)
 })

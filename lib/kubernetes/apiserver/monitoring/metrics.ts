@@ -4,7 +4,7 @@
 // values come from the served resources, and new label combinations beyond `seriesMax` are not counted.
 
 import { processPort } from '../../../io/process/index.js'
-import { ask, type Flow } from '../../../runtime/actor/index.js'
+import { ask, type Cpu, type Flow } from '../../../runtime/actor/index.js'
 import {
   CounterVector,
   counterFamily,
@@ -43,6 +43,8 @@ export interface MonitoringContext extends Storage {
   readonly audit: AuditLog | undefined
   readonly flags: Readonly<Record<string, string>>
   readonly startedMs: number
+  /** The server's cores, if work has a price. */
+  readonly cpu: Pick<Cpu, 'totalMs'> | undefined
   readonly shutdown: { readonly hasBegun: boolean }
 }
 
@@ -289,6 +291,7 @@ export function serverMetrics(monitoring: MonitoringContext): MetricFamily[] {
   return [
     ...metrics.families(ctx.nowMs),
     ...flowControl.metricFamilies(),
+    ...(monitoring.cpu === undefined ? [] : [cpuFamily(monitoring.cpu.totalMs / 1000)]),
     featureGateMetrics(monitoring),
     ...objectCountMetrics(monitoring),
     ...auditMetrics(monitoring),
@@ -356,14 +359,20 @@ function objectCountMetrics({ cache, gates }: MonitoringContext): MetricFamily[]
   ]
 }
 
-/** Metrics of the whole process, which contains all the cluster's machines. */
-function* processMetrics({ ctx }: MonitoringContext): Flow<MetricFamily[]> {
+const cpuFamily = (seconds: number): MetricFamily =>
+  counterFamily('process_cpu_seconds_total', 'Processor time that the process used.', [{ labels: {}, value: seconds }])
+
+/**
+ * Metrics of the whole process, which contains all the cluster's machines. If work has a price, the server reports its
+ * own CPU time instead.
+ */
+function* processMetrics({ ctx, cpu }: MonitoringContext): Flow<MetricFamily[]> {
   const usage = yield* ask(ctx.port(processPort), usageTimeoutMs, 'usage')
   if (!usage.ok) return []
   const { cpuSeconds, residentBytes, startedSeconds, virtualBytes, openFiles, openFilesMax } = usage.value
   const toSamples = (value: number | undefined): MetricSample[] => (value === undefined ? [] : [{ labels: {}, value }])
   return [
-    counterFamily('process_cpu_seconds_total', 'Processor time that the process used.', toSamples(cpuSeconds)),
+    ...(cpu === undefined ? [cpuFamily(cpuSeconds)] : []),
     gaugeFamily('process_resident_memory_bytes', 'Memory that the process has.', toSamples(residentBytes)),
     gaugeFamily('process_virtual_memory_bytes', 'Addresses that the process has.', toSamples(virtualBytes)),
     gaugeFamily('process_start_time_seconds', 'When the process started, since 1970.', toSamples(startedSeconds)),

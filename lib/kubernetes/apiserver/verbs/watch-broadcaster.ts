@@ -8,7 +8,7 @@ import { addToMultimap, concatBytes } from '../../../runtime/std/index.js'
 import { exactField } from '../../object/index.js'
 import type { ServerContext, WatchDescription } from '../context/actor-protocol.js'
 import type { Watcher } from '../cpu/clients.js'
-import { EventCosts, type MatchedEvents } from '../cpu/event-costs.js'
+import { EventCosts, type MatchedEvents, totalOf } from '../cpu/event-costs.js'
 import { OrderedSender } from '../cpu/ordered-sender.js'
 import type { ServerWork } from '../cpu/server-work.js'
 import type { ResponseSerializer } from '../request/serializer.js'
@@ -190,7 +190,7 @@ export class WatchBroadcaster {
 
   /** Returns the group for a watch, to which the caller must add it at once. */
   groupFor(cacher: Cacher, selection: Selection, serializer: ResponseSerializer, watcher: Watcher): WatcherGroup {
-    const key = `${serializer.key}\n${selection.key}\n${watcher.encoding} ${watcher.sharedOn} ${watcher.isTool}`
+    const key = `${serializer.key}\n${selection.key}\n${watcher.encoding} ${watcher.sharedBy} ${watcher.isTool}`
     const groups = this.#groups.get(cacher) ?? new Map<string, WatcherGroup>()
     this.#groups.set(cacher, groups)
     const group = groups.get(key) ?? new WatcherGroup(key, cacher, selection, serializer, watcher)
@@ -248,15 +248,15 @@ export class WatchBroadcaster {
     const indexed = this.#indexed.get(cacher)
     if (indexed === undefined) return 0
     const namespacePrefix = `${cacher.prefix}${namespace}/`
-    const managers = new Set<string>()
+    const components = new Set<string>()
     let count = 0
     for (const key of [unindexed, `${nodeField}=`, `metadata.name=${name}`])
       for (const { selection, watcher, size } of indexed.get(key) ?? none) {
         if (watcher.isTool || (selection.prefix !== cacher.prefix && selection.prefix !== namespacePrefix)) continue
-        if (watcher.sharedOn === undefined) count += size
-        else managers.add(watcher.sharedOn)
+        if (watcher.sharedBy === undefined) count += size
+        else components.add(watcher.sharedBy)
       }
-    return count + managers.size
+    return count + components.size
   }
 
   /** Returns the account for one batch of changes, if work has a price. */
@@ -284,22 +284,21 @@ export class WatchBroadcaster {
     eventCache?: EncodedEventCache
   ): void {
     const encoded = group.encodeEvents(events, output.nowMs, eventCache)
-    const { encoding, sharedOn } = group.watcher
-    const isPriced = costs !== undefined && encoding !== undefined
-    if (isPriced && sharedOn === undefined)
-      costs.skip(group.size * (countInScope(group, events) - (encoded?.count ?? 0)))
-    if (encoded === undefined) return
-    if (isPriced && this.#hasFallenBehind(group)) return this.end(group, output)
+    const work = costs && workOf(group, events, encoded, costs)
+    if (encoded === undefined) {
+      if (work !== undefined) costs?.charge(work.encodeMs + work.watcherMs * group.size)
+      return
+    }
+    if (this.#hasFallenBehind(group)) return this.end(group, output)
     output.count(group.serializer.resource, encoded.count * group.size)
     const backlogBytesMax = (group.bufferEventsMax * encoded.bytes.length) / encoded.count
-    if (!isPriced) return sendToWatchers(group, encoded.bytes, output, backlogBytesMax)
+    if (costs === undefined || work === undefined) return sendToWatchers(group, encoded.bytes, output, backlogBytesMax)
 
-    const watcherMs = (costs.sendMs(encoded) * costs.countWatchers(group.watcher, group.size)) / group.size
-    const partSize = Math.ceil(Math.max(group.size / partsMax, partMsMin / watcherMs))
+    const partSize = Math.ceil(Math.max(group.size / partsMax, partMsMin / work.watcherMs))
+    const { ids, size } = group
     const sinks = [...group.sinks]
-    let encodeMs = costs.encodeMs(encoding, encoded)
     group.pendingCount += encoded.count
-    for (let from = 0, { ids, size } = group; from < size; from += partSize) {
+    for (let from = 0; from < size; from += partSize) {
       const to = Math.min(size, from + partSize)
       const part = {
         ids: ids.slice(from, to),
@@ -309,8 +308,8 @@ export class WatchBroadcaster {
         sendToWatchers(part, encoded.bytes, output, backlogBytesMax)
         if (to === size) group.pendingCount -= encoded.count
       }
-      this.sender.enqueue(sendPart, costs.charge(encodeMs + watcherMs * (to - from)), events[0]?.revision)
-      encodeMs = 0
+      const workMs = (from === 0 ? work.encodeMs : 0) + work.watcherMs * (to - from)
+      this.sender.enqueue(sendPart, costs.charge(workMs), events[0]?.revision)
     }
   }
 
@@ -373,6 +372,22 @@ function indexKeyOf({ selection, serializer }: WatcherGroup): string {
     if (value !== undefined) return `${name}=${value}`
   }
   return unindexed
+}
+
+/** Charges for the events that a group skips, and returns the work for the others. It is undefined if there is none. */
+function workOf(
+  group: WatcherGroup,
+  events: readonly CacheEvent[],
+  encoded: MatchedEvents | undefined,
+  costs: EventCosts
+): { readonly encodeMs: number; readonly watcherMs: number } | undefined {
+  const { watcher, selection, size } = group
+  if (watcher.encoding === undefined) return undefined
+  // Upstream's garbage collector gets every change, and not only those of owners and finalizers.
+  const matched = selection.tied ? totalOf(events) : encoded
+  if (watcher.sharedBy === undefined) costs.skip(size * (countInScope(group, events) - (matched?.count ?? 0)))
+  if (matched === undefined) return undefined
+  return { encodeMs: costs.encodeMs(watcher.encoding, matched), watcherMs: costs.sendMs(watcher, size, matched) }
 }
 
 /** Upstream offers an event only to the watchers of its namespace. */
