@@ -388,7 +388,9 @@ export class Injector {
     this.#faults.delete(active)
     this.#timers.get(active)?.()
     this.#timers.delete(active)
-    const record = { ...faultRecordOf(active, hits), endedMs: this.#host.nowMs() }
+    const last = faultRecordOf(active, hits)
+    // The end of a flood closes its watches.
+    const record = { ...last, ...(last.flood && { flood: { ...last.flood, watching: 0 } }), endedMs: this.#host.nowMs() }
     if (this.#ended.push(record) > endedMax) this.#ended.shift()
     this.#emit('ended', record)
     return record

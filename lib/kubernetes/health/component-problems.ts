@@ -2,7 +2,7 @@
 
 import { type ActorFacts, machineOf } from '../../runtime/actor/index.js'
 import { addToMultimap } from '../../runtime/std/index.js'
-import { isHeldByOtherMember } from '../names/index.js'
+import { floodClientActor, isHeldByOtherMember } from '../names/index.js'
 import type { ActorLine, Problem } from './cluster-status.js'
 import { leadershipOf } from './leadership.js'
 
@@ -22,7 +22,8 @@ export interface ComponentState {
  */
 const parentsByActor: Readonly<Record<string, readonly string[]>> = {
   controller: ['controller-manager'],
-  container: ['shim', 'runc']
+  container: ['shim', 'runc'],
+  [floodClientActor]: []
 }
 const isUp = ({ state }: ComponentState): boolean => state === 'running' || state === 'paused'
 
