@@ -139,7 +139,7 @@ export const define = (command: Command): void =>
     .option('--no-check', 'send no API requests, and check only your workloads and probes')
     .option(
       '--faults <list>',
-      `comma-separated faults to inject: ${liveFaultKinds.join(', ')}; default: all but terminate`,
+      `comma-separated faults to inject: ${liveFaultKinds.join(', ')}; default: all but terminate and flood`,
       parseFaultKinds
     )
     .optionsGroup('Manifests and experiments:')

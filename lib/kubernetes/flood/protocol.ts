@@ -1,4 +1,4 @@
-// Defines what a host tells the flooder actor, and what that actor reports.
+// Defines what a host tells the flooder actor, and the results that it keeps.
 
 import type { Resource } from '../client/index.js'
 

@@ -24,6 +24,7 @@ const status = {
   machines: ['control-0', 'control-1', 'control-2', 'worker-1', 'worker-2'].map(name => ({ name })),
   actors: [
     ...[
+      'control-0/apiserver',
       'control-0/controller-manager',
       'control-0/store',
       'control-1/store',
