@@ -390,7 +390,11 @@ export class Injector {
     this.#timers.delete(active)
     const last = faultRecordOf(active, hits)
     // The end of a flood closes its watches.
-    const record = { ...last, ...(last.flood && { flood: { ...last.flood, watching: 0 } }), endedMs: this.#host.nowMs() }
+    const record = {
+      ...last,
+      ...(last.flood && { flood: { ...last.flood, watching: 0 } }),
+      endedMs: this.#host.nowMs()
+    }
     if (this.#ended.push(record) > endedMax) this.#ended.shift()
     this.#emit('ended', record)
     return record
