@@ -164,7 +164,8 @@ function describeConsumer(consumer: Consumer): string {
 }
 
 function describeRequest({ verb, resource }: ResourceRequest): string {
-  return resource === 'leases' && verb === 'update' ? 'a Lease renewal' : `a request to ${verb} ${resource}`
+  if (resource !== 'leases') return `a request to ${verb} ${resource}`
+  return verb === 'update' ? 'a Lease renewal' : 'a request for a Lease'
 }
 
 const formatWait = (waitedMs: number): string => formatDuration(Math.round(waitedMs / 100) * 100)

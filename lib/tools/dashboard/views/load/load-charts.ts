@@ -1,6 +1,6 @@
 // Computes throughput and latency charts from a cluster's messages and from its threads' load reports.
 //
-// A simulated cluster has no threads and its computation takes no time, so it has only the charts that come from
+// A simulated cluster has no threads, so it has only the charts that come from
 // messages.
 
 import type { ClusterHistory, EventRecord } from '../../../../observability/history/cluster/index.js'

@@ -55,8 +55,8 @@ function LoadView({ dashboard }: { readonly dashboard: DashboardState }) {
       ))}
       {!hasThreads && (
         <p class="soft">
-          Only a running cluster reports threads, mailboxes and memory. In a simulation, computation takes no time, so
-          these charts show only network and disk latency.
+          Only a running cluster reports threads, mailboxes and memory. In a simulation, these charts show the time in
+          the network, on disks and on the simulated cores.
         </p>
       )}
     </div>
