@@ -5,7 +5,7 @@ import { formatFloodResults, readFault } from '../../../lib/faults/index.js'
 import { SimulatedHost } from '../../../lib/hosts/simulator/experiment/simulated-cluster-adapter.js'
 import { clusterActors } from '../../../lib/hosts/simulator/node/cluster-seed.js'
 import { userOfFlood } from '../../../lib/kubernetes/apiserver/authentication/flood-user.js'
-import { ExperimentRun, readExperiment, reportLines } from '../../../lib/tools/chaos/experiment/index.js'
+import { ExperimentRun, omitSteps, readExperiment, reportLines } from '../../../lib/tools/chaos/experiment/index.js'
 
 const configMaps = '/api/v1/namespaces/default/configmaps'
 const flood = fields => ({ action: 'flood', targets: ['apiserver'], ...fields })
@@ -192,10 +192,11 @@ t.test("only a flood can use a flood's permissions", async t => {
   t.equal(call('POST', '/apis/authorization.k8s.io/v1/subjectaccessreviews', { spec }).value.status.allowed, false)
 })
 
-function runExperiment(steps) {
+function runExperiment(steps, omittedCount = 0) {
   const manifests = [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } }]
   const document = { cluster: { nodes: 0, stores: 1 }, manifests, steps }
-  const experiment = readExperiment('x.yaml', JSON.stringify(document), () => '')
+  const whole = readExperiment('x.yaml', JSON.stringify(document), () => '')
+  const experiment = omitSteps(whole, whole.steps.slice(0, omittedCount))
   const ownHost = new SimulatedHost(experiment, { cast: clusterActors, seed: 1, onHistory: () => {} })
   ownHost.start()
   const run = new ExperimentRun(experiment, ownHost, 1)
@@ -228,4 +229,13 @@ t.test('an experiment has no verdict if the server finds fault with every reques
   const report = runExperiment([{ fault: flood({ request: 'create pods', rate: 5, namespace: 'no' }) }, { wait: '1s' }])
   t.equal(report.result, 'error')
   t.match(report.errors[0], /no request of this flood succeeded: 404 namespaces "no" not found/)
+})
+
+t.test('a flood that a comparison leaves out has sent nothing', async t => {
+  const steps = [
+    { fault: flood({ id: 'lists', request: 'list pods', rate: 50 }) },
+    { wait: '100ms' },
+    { count: { flood: 'lists', of: 'sent' }, measure: 'sent' }
+  ]
+  t.match(runExperiment(steps, 1).measures, [{ outcome: 'measured', value: 0 }])
 })

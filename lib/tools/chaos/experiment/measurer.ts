@@ -129,7 +129,7 @@ export class Measurer {
     if (counted.type === 'flood') {
       const { faults, ended } = yield* awaitResult(this.#host.faults())
       const record = [...ended, ...faults].findLast(({ id }) => id === counted.id)
-      return record?.flood?.[counted.of] ?? `the flood ${counted.id} has not run`
+      return record?.flood?.[counted.of] ?? 0 // A comparison may leave the flood's step out.
     }
     const items = yield* this.#observer.select(counted.condition)
     return typeof items === 'string' ? items : countPassing(counted.condition, items)
