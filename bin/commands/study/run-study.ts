@@ -8,6 +8,7 @@ import { readStudyFile } from '../../../lib/tools/chaos/runner/index.js'
 import {
   firstSeedOf,
   joinSides,
+  plottedSeries,
   type RunSummary,
   runsMax,
   type Study,
@@ -48,6 +49,7 @@ interface Outcome {
 
 /** With fewer seeds than a comparison gets on threads, no difference can be told from luck. */
 const seedsDefault = { simulator: { study: 100, comparison: 20 }, threads: { study: 5, comparison: 12 } }
+const noSeriesMessage = 'this study has no `series`: add one, or use -o csv'
 const runOptions = ['without', 'seeds', 'seed', 'jobs', 'threads', 'allowHostAccess', 'out'] as const
 
 interface Controls {
@@ -61,7 +63,9 @@ export async function runOrJoin(files: readonly string[], options: StudyOptions,
   if (!areSavedResults(files)) return runStudy(files, options, controls)
   const option = runOptions.find(name => options[name] !== undefined)
   if (option !== undefined) throw new Error(`saved results are only joined: remove ${flagOfOption(option)}`)
-  return { report: joinFiles(files), writeErrors: [] }
+  const report = joinFiles(files)
+  if (options.output === 'series-csv' && plottedSeries(report).length === 0) throw new Error(noSeriesMessage)
+  return { report, writeErrors: [] }
 }
 
 function readFiles([file = '', other, third]: readonly string[], { without = [], seed }: StudyOptions): Study {
@@ -91,7 +95,7 @@ async function runStudy(files: readonly string[], options: StudyOptions, control
   const hostName = options.threads === true ? 'threads' : 'simulator'
   const seeds = countSeeds(parsed, options)
   if (options.output === 'series-csv' && parsed.variants.every(({ experiment }) => experiment.series.length === 0))
-    throw new Error('this study has no `series`: add one, or use -o csv')
+    throw new Error(noSeriesMessage)
   const runCount = seeds * parsed.variants.length
   // This fails early if the page cannot be written, and leaves no stale one behind.
   if (options.html !== undefined) writePrivateOutput(options.html, '')

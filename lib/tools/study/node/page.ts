@@ -32,7 +32,7 @@ figure > svg { width: 100% }
 h3 { font-size: 14px; margin: 0 }
 .marks { list-style: none; padding: 0; margin: 0 }
 .marks b { color: #d55e00 }
-.table { overflow-x: auto; overflow-wrap: normal }
+.table { overflow-x: auto; white-space: nowrap }
 figcaption, .note { color: #555; font-size: 13px }
 .legend { font-size: 13px; display: flex; flex-wrap: wrap; gap: 0 1rem; margin-top: 0.4rem }
 .legend svg { margin-right: 0.3rem; vertical-align: middle }

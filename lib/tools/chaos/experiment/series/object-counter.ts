@@ -2,7 +2,7 @@
 // while the API is overloaded or down, and adds nothing to its load.
 
 import type { Resource } from '../../../../kubernetes/client/index.js'
-import { names } from '../../../../kubernetes/names/index.js'
+import { kabukiGroup, names } from '../../../../kubernetes/names/index.js'
 import { matchesLabels, parseLabelSelector } from '../../../../kubernetes/object/index.js'
 import type { TracedObject } from '../../../../runtime/trace/index.js'
 import type { ExperimentApiClient } from '../api-client.js'
@@ -20,6 +20,9 @@ export interface CounterContext {
   readonly objects: ExperimentApiClient
   readonly observer: ConditionObserver
 }
+
+const isComputed = ({ group, plural }: Resource): boolean =>
+  group === kabukiGroup || group.endsWith('metrics.k8s.io') || (group === '' && plural === 'componentstatuses')
 
 function storagePrefixOf({ group, plural }: Resource): string {
   const builtIn = Object.values(names).find(row => row.group === group && row.plural === plural)
@@ -39,6 +42,7 @@ function* readStored({ host, objects }: CounterContext, selection: ObjectSelecti
     throw new ExperimentRunError(
       `the cluster has no resource ${selection.resource}: \`kubectl api-resources\` lists them`
     )
+  if (isComputed(resource)) throw new ExperimentRunError(`${resource.plural} are not stored, so they cannot be counted`)
   const stored = yield* awaitResult(host.storedObjects(storagePrefixOf(resource)))
   const selector = parseLabelSelector(selection.selector)
   const isSelected = ({ metadata: { name, namespace, labels } }: TracedObject): boolean =>
