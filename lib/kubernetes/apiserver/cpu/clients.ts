@@ -2,7 +2,7 @@
 
 import { machineOf } from '../../../runtime/actor/index.js'
 import type { Encoding } from '../../costs/index.js'
-import type { User } from '../authentication/user.js'
+import { mastersGroup, type User } from '../authentication/user.js'
 import type { ResourceCall } from '../request/resource-request-and-response.js'
 
 /** What a watch costs. Only watches that agree in this can form a group. */
@@ -15,8 +15,8 @@ export interface Watcher {
 }
 
 /** kabuki's own tools, such as the dashboard and the checks of an experiment, list and watch only to observe. */
-export const isTool = (user: User | undefined, from: string | undefined): boolean =>
-  from !== undefined && user?.name === 'system:root'
+export const isTool = (user: User | undefined): boolean =>
+  user?.name === 'system:root' && user.groups.includes(mastersGroup)
 
 /**
  * Returns the control plane component to which an informer belongs. Here each controller has its own informers, whereas
@@ -33,7 +33,7 @@ export function sharedInformerOf({ user: { name }, from, accepted }: ResourceCal
 export const watcherOf = (call: ResourceCall): Watcher => ({
   encoding: call.work?.encoding,
   sharedBy: sharedInformerOf(call),
-  isTool: isTool(call.user, call.from)
+  isTool: isTool(call.user)
 })
 
 /** The informers of one manager list within this time of each other, at its start and after an outage. */

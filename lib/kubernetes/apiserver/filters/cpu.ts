@@ -13,7 +13,7 @@ interface CpuDependencies {
 
 /** A tool's gets and writes stand for those of a user, such as a probe of the API. */
 const isObservation = ({ incoming, attributes: { verb } }: Exchange): boolean =>
-  (verb === 'list' || verb === 'watch') && isTool(incoming.user, incoming.from)
+  (verb === 'list' || verb === 'watch') && isTool(incoming.user)
 
 export function cpuArrival({ work }: CpuDependencies): Filter {
   if (work === undefined) return {}
