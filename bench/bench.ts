@@ -50,6 +50,9 @@ const scenarios: Readonly<Record<string, () => Promise<Scenario>>> = {
   machines: async () => (await import('./multi-machine-cluster.js')).machines,
   elections: async () => (await import('./elections-under-load.js')).elections,
   'studies-upstream': async () => (await import('./studies-on-upstream.js')).studiesOnUpstream,
+  prices: async () => (await import('./overload/overload.js')).measurePrices,
+  overload: async () => (await import('./overload/overload.js')).overload,
+  'overload-studies': async () => (await import('./overload/studies.js')).overloadStudies,
   'election-time': async () => (await import('./election-time.js')).electionTime,
   starvation: async () => (await import('./cpu-starvation.js')).starvation
 }
@@ -61,8 +64,12 @@ const { values, positionals } = parseArgs({
   options: { only: { type: 'string' }, long: { type: 'boolean', default: false }, against: { type: 'string' } }
 })
 const requestedNames = [...positionals, ...(values.only?.split(',') ?? [])]
+/** One of these needs a second checkout, and the other rewrites a source file. */
+const onlyByName = ['checkout', 'prices']
 const defaultNames =
-  values.against === undefined ? ['wire', ...Object.keys(scenarios).filter(name => name !== 'checkout')] : ['checkout']
+  values.against === undefined
+    ? ['wire', ...Object.keys(scenarios).filter(name => !onlyByName.includes(name))]
+    : ['checkout']
 const selectedNames = requestedNames.length > 0 ? requestedNames : defaultNames
 const unknown = selectedNames.filter(name => name !== 'wire' && scenarios[name] === undefined)
 if (unknown.length > 0)

@@ -1,8 +1,8 @@
 // Runs upstream's control plane on loopback, if its binaries are on the PATH. It starts etcd and kube-apiserver, and
 // optionally kube-scheduler and kube-controller-manager.
 //
-// It is configured for speed, with no request limits, no auditing and a single etcd member. The binaries are available
-// from conda-forge (`kubernetes-server`, `etcd`).
+// By default it is configured for speed, with no request limits, no auditing and a single etcd member. The binaries are
+// available from conda-forge (`kubernetes-server`, `etcd`).
 
 import { type ChildProcess, type StdioOptions, spawn, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
@@ -43,24 +43,30 @@ export const startScheduler = (kubeconfig: string): ChildProcess =>
 
 export class UpstreamControlPlane {
   readonly kubeconfig: string
+  readonly etcdServers: string
   /** The time from launching the processes until the API server reported that it was ready. */
   readyMs = Number.NaN
   readonly #children: ChildProcess[]
   readonly #directory: string
   readonly #kill = (): void => this.signal('SIGKILL')
 
-  private constructor(directory: string, children: ChildProcess[]) {
+  private constructor(directory: string, etcdServers: string, children: ChildProcess[]) {
+    this.etcdServers = etcdServers
     this.#directory = directory
     this.kubeconfig = path.join(directory, 'kubeconfig')
     this.#children = children
     process.once('exit', this.#kill) // This also cleans up if the benchmark crashes.
   }
 
-  /** Returns undefined if the binaries are not on the PATH. If `etcdServers` is set, no etcd is started. */
+  /**
+   * Returns undefined if the binaries are not on the PATH. If `etcdServers` is set, no etcd is started. With
+   * `hasDefaults`, the API server keeps its flow control and all of its admission plugins.
+   */
   static async start({
     hasControllers = false,
     controllerOptions = [] as string[],
-    etcdServers = ''
+    etcdServers = '',
+    hasDefaults = false
   } = {}): Promise<UpstreamControlPlane | undefined> {
     if (!hasUpstream()) return undefined
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-upstream-'))
@@ -77,13 +83,14 @@ export class UpstreamControlPlane {
     const stdio: StdioOptions = ['ignore', 'ignore', fs.openSync(path.join(directory, logName), 'w')]
     // Without controllers, no ServiceAccounts are created.
     const admission = hasControllers ? [] : ['--disable-admission-plugins=ServiceAccount']
+    const tuning = hasDefaults ? [] : [...unlimitedServerOptions, ...admission]
     const etcd = etcdServers || `http://127.0.0.1:${client}`
     const startedMs = performance.now()
-    const upstream = new UpstreamControlPlane(directory, [
+    const upstream = new UpstreamControlPlane(directory, etcd, [
       ...(etcdServers === ''
         ? [spawn('etcd', etcdOptions(directory, etcd, `http://127.0.0.1:${peer}`), { stdio: 'ignore' })]
         : []),
-      spawn(upstreamServer, [...serverOptions(directory, pki, api, etcd), ...admission], { stdio })
+      spawn(upstreamServer, [...serverOptions(directory, pki, api, etcd), ...tuning], { stdio })
     ])
     writeKubeconfig(upstream.kubeconfig, {
       cluster: 'upstream',
@@ -110,6 +117,10 @@ export class UpstreamControlPlane {
     )
   }
 
+  get directory(): string {
+    return this.#directory
+  }
+
   cpuMs(): number {
     return this.pids.reduce((sum, pid) => sum + processCpuMs(pid), 0)
   }
@@ -126,8 +137,10 @@ export class UpstreamControlPlane {
   }
 
   /** Starts a program that takes `--kubeconfig`. It counts as part of the control plane, and `stop` kills it. */
-  startClient(program: string, options: readonly string[], env: NodeJS.ProcessEnv): void {
-    this.#children.push(spawn(program, [`--kubeconfig=${this.kubeconfig}`, ...options], { env, stdio: 'ignore' }))
+  startClient(program: string, options: readonly string[], env = process.env): ChildProcess {
+    const child = spawn(program, [`--kubeconfig=${this.kubeconfig}`, ...options], { env, stdio: 'ignore' })
+    this.#children.push(child)
+    return child
   }
 
   async stop(): Promise<void> {
@@ -211,10 +224,13 @@ function serverOptions(directory: string, { caPem, server }: Pki, port: number, 
     `--service-account-key-file=${certificate}`,
     `--service-account-signing-key-file=${key}`,
     '--service-cluster-ip-range=10.0.0.0/24',
-    '--authorization-mode=RBAC',
-    '--enable-priority-and-fairness=false',
-    '--http2-max-streams-per-connection=4096', // A thousand watchers share four connections.
-    '--max-requests-inflight=0',
-    '--max-mutating-requests-inflight=0'
+    '--authorization-mode=RBAC'
   ]
 }
+
+const unlimitedServerOptions = [
+  '--enable-priority-and-fairness=false',
+  '--http2-max-streams-per-connection=4096', // A thousand watchers share four connections.
+  '--max-requests-inflight=0',
+  '--max-mutating-requests-inflight=0'
+]

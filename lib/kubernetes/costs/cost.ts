@@ -26,8 +26,10 @@ export type PricedWork =
   /** The store's work for one read, and each member's work for one write. */
   | 'storeRead'
   | 'storeWrite'
-  /** An informer decodes and stores one object. */
+  /** An informer decodes and stores one item of a list. */
   | 'informerItem'
+  /** An informer receives one change, and passes it to its handlers. */
+  | 'informerEvent'
   /** The scheduler's work for one pod, and for each node that it considers for that pod. */
   | 'schedulePod'
   | 'scheduleNode'

@@ -28,6 +28,7 @@ export const prices: Prices = {
   skipEvent: [0.002, 0, 0],
   storeRead: [0.07, 0.002, 0.002],
   storeWrite: [0.2, 0.01, 0.01],
+  informerEvent: [0.11, 0.027, 0.01],
   informerItem: [0.01, 0.005, 0.001],
   schedulePod: [0.6, 0, 0],
   scheduleNode: [0.005, 0, 0]
