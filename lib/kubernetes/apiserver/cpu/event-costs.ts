@@ -46,7 +46,7 @@ export class EventCosts {
     this.#servedComponents ??= []
     if (this.#servedComponents.includes(sharedBy)) return 0
     this.#servedComponents.push(sharedBy)
-    this.#server.informers.add(sharedBy, this.#costMs('informerItem', matched))
+    this.#server.informers.add(sharedBy, this.#costMs('informerEvent', matched))
     return this.#costMs('sendEvent', matched) / groupSize
   }
 
