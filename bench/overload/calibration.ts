@@ -1,5 +1,5 @@
 // Measures the prices on upstream's programs. Each measurement saturates one core with a single kind of request, and
-// divides a program's CPU time by the number of requests. The results are scaled to the core's average speed in the run.
+// divides a program's CPU time by the number of requests. The results are scaled to the core's average speed.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { costMs, type Price, type PricedWork, type Prices, sizeOf } from '../../lib/kubernetes/costs/index.js'

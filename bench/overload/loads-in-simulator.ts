@@ -1,6 +1,6 @@
 // Predicts a mixed load with an ordinary simulated experiment, in which each verb is one flood.
 
-import { runInSimulator } from '../../lib/hosts/simulator/node/run-chaos-experiment.js'
+import { loadSimulatedExperiment } from '../../lib/hosts/simulator/node/index.js'
 import type { FloodResults } from '../../lib/kubernetes/flood/index.js'
 import { readExperiment } from '../../lib/tools/chaos/experiment/index.js'
 import {
@@ -69,6 +69,7 @@ function experimentOf(load: Load, cpus: number, rate: number, time: TrialTime): 
 
 export async function simulate(load: Load, cpus: number, rate: number, time: TrialTime) {
   const text = JSON.stringify(experimentOf(load, cpus, rate, time))
+  const { runInSimulator } = await loadSimulatedExperiment()
   const report = await runInSimulator(
     readExperiment('load.json', text, () => []),
     { seed: 1 }

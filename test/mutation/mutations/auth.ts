@@ -96,7 +96,7 @@ export const authMutations: readonly Mutation[] = [
     file: 'lib/store/member/kv/key-value-service.ts',
     replace: [
       [
-        'reads.confirmKeyRead(ctx, reply => ctx.reply(reply, this.#readLocally(ctx, query)))',
+        'reads.confirmKeyRead(ctx, reply => ctx.reply(reply, this.#readLocally(ctx, from, query)))',
         'this.#deps.access.checkRead(ctx, query) ?? reads.confirmKeyRead(ctx, reply => ctx.reply(reply, readRange(this.#deps.stateMachine.mvcc, query)))'
       ]
     ],
