@@ -2,11 +2,13 @@
 //
 // There are two levels, as for a Go program on Linux. The kernel shares the cores fairly among the components. Within a
 // component, all runnable work waits in one queue, and runs for one time slice before it queues again. That queue is
-// served in order, so the end of a slice is known when it is queued, and a flow simply sleeps until then.
+// served in order, so the end of a slice is known when it is queued, and a flow simply sleeps until then. Long
+// work also yields whenever it writes, so short work waits for only the beginning of each long slice.
 //
 // A busy component tells the others on its machine how many cores it uses. A report expires, so a component that is
 // dead or paused uses none. An idle component sends no message and sets no timer.
 
+import { LinkedQueue } from '../std/index.js'
 import type { Context, Flow, Ref } from './actor-definition.js'
 import { machineOf } from './envelope.js'
 import { sleep } from './operations-generators-wait-for.js'
@@ -36,12 +38,21 @@ export class CpuTask {
 
 /** Go preempts a goroutine after this time (runtime/proc.go, forcePreemptNS). */
 const sliceMs = 10
+/** Work up to this length waits only this long for each slice ahead of it. The value was fitted to upstream. */
+const shortWorkMs = 1.5
 /** Work that ends within this time does not delay its flow, although it occupies its core. That saves a timer. */
 export const unnoticedWorkMs = 1
 const reportEveryMs = 100
 const reportLifetimeMs = 300
 /** A component that uses fewer cores does not report them. */
 const reportedCoresMin = 0.02
+
+interface LongSlice {
+  readonly endMs: number
+  /** The part of the queue's delay that short work is spared. */
+  readonly yieldedMs: number
+  next: LongSlice | undefined
+}
 
 type CpuContext = Pick<Context<unknown>, 'nowMs' | 'tell'> & { readonly self: string }
 
@@ -53,6 +64,8 @@ export class Cpu {
   /** When each thread becomes free. Go starts one for each core or part of one. */
   readonly #threadsFreeMs: number[]
   readonly #reports = new Map<string, { readonly cores: number; readonly expiresMs: number }>()
+  readonly #longSlices = new LinkedQueue<LongSlice>()
+  #yieldedMs = 0
   /** The fraction of a core at which the last queued slice runs. */
   #speed = 1
   #reportedAtMs: number
@@ -86,7 +99,13 @@ export class Cpu {
     const endMs = startMs + workMs / this.#speed
     threads[first] = endMs
     this.totalMs += workMs
-    return endMs - nowMs
+    const sparedMs = Math.min(startMs - nowMs, this.#sparedMs(nowMs, workMs))
+    if (workMs > shortWorkMs) {
+      const yieldedMs = (workMs - shortWorkMs) / this.#speed / threads.length
+      this.#longSlices.push({ endMs, yieldedMs, next: undefined })
+      this.#yieldedMs += yieldedMs
+    }
+    return endMs - nowMs - sparedMs
   }
 
   /**
@@ -101,12 +120,22 @@ export class Cpu {
       task.remainingMs -= slice
       task.waitedMs += delayMs - slice
       task.dueMs = this.#ctx.nowMs + delayMs
+      // The remaining wake-ups would find the same short queue.
+      if (delayMs <= unnoticedWorkMs && task.remainingMs === 0) break
       if (delayMs <= unnoticedWorkMs) continue
       yield* sleep('monotonic', delayMs)
       this.#reportIfDue(this.#ctx.nowMs)
       if (this.#ctx.nowMs >= task.deadlineMs) return false
     }
     return true
+  }
+
+  /** Returns how much of the queue this work overtakes. That falls with its length, to nothing for a whole slice. */
+  #sparedMs(nowMs: number, workMs: number): number {
+    const slices = this.#longSlices
+    while (slices.first !== undefined && slices.first.endMs <= nowMs) this.#yieldedMs -= slices.shift()?.yieldedMs ?? 0
+    if (slices.first === undefined || workMs >= sliceMs) return 0
+    return this.#yieldedMs * Math.min(1, (sliceMs - workMs) / (sliceMs - shortWorkMs))
   }
 
   /** Each neighbour keeps what it uses, up to an equal share of what the more modest ones leave. */

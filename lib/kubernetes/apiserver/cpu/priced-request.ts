@@ -22,7 +22,9 @@ const wakeUps = {
   arrival: 1,
   handler: 1,
   /** The response of etcd is read, and that of the request is written. */
-  response: 1
+  response: 1,
+  /** A write's handler runs in a goroutine of its own, and its transaction passes through those of etcd's client. */
+  writeResponse: 7
 }
 
 export class PricedRequest implements RequestWork {
@@ -95,7 +97,7 @@ export class PricedRequest implements RequestWork {
   }
 
   respond(): Flow<void> {
-    return this.#spend(0, wakeUps.response)
+    return this.#spend(0, this.#writeCount > 0 ? wakeUps.writeResponse : wakeUps.response)
   }
 
   /** Call this when the request has ended in any way, or when a watch has begun to wait for events. */

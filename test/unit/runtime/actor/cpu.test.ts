@@ -35,8 +35,10 @@ t.test('running requests share the cores, so they all end late', async t => {
   t.ok(Math.abs(endMs - 1_200) < 30, `${endMs}`)
 })
 
-t.test('a small request waits for one slice of each large one', async t => {
-  t.equal(machineWith(1).run(60, 60, 60, 2)[3], 32)
+t.test('the smaller a request is, the less it waits for each large one', async t => {
+  t.equal(machineWith(1).run(60, 60, 60, 1.5)[3], 6)
+  t.equal(machineWith(1).run(60, 60, 60, 10)[3], 40)
+  t.equal(machineWith(1).run(60, 60, 60, 1)[2], 181, 'the large ones lose that time')
 })
 
 t.test('tiny work on an idle machine needs no timer and no message, but occupies its core', async t => {
