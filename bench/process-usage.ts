@@ -24,6 +24,15 @@ export function threadCpuMs(pid: number, name: string): number {
   return threads.reduce((sum, thread) => sum + Number.parseInt(read(thread, 'schedstat'), 10) / 1e6, 0)
 }
 
+/** Returns how long the host of this virtual machine has kept its first `cores` cores from running. */
+export function stolenMs(cores: number): number {
+  const rows = fs
+    .readFileSync('/proc/stat', 'utf8')
+    .split('\n')
+    .slice(1, 1 + cores)
+  return (rows.reduce((sum, row) => sum + Number(row.split(' ')[8]), 0) / clockTicksPerSecond) * 1e3
+}
+
 export const residentBytes = (pid: number): number => statusBytes(pid, 'VmRSS')
 
 /** Returns the peak resident memory since the process started. */

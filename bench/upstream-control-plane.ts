@@ -66,7 +66,8 @@ export class UpstreamControlPlane {
     hasControllers = false,
     controllerOptions = [] as string[],
     etcdServers = '',
-    hasDefaults = false
+    hasDefaults = false,
+    serverOptions: extraOptions = [] as string[]
   } = {}): Promise<UpstreamControlPlane | undefined> {
     if (!hasUpstream()) return undefined
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-upstream-'))
@@ -90,7 +91,7 @@ export class UpstreamControlPlane {
       ...(etcdServers === ''
         ? [spawn('etcd', etcdOptions(directory, etcd, `http://127.0.0.1:${peer}`), { stdio: 'ignore' })]
         : []),
-      spawn(upstreamServer, [...serverOptions(directory, pki, api, etcd), ...tuning], { stdio })
+      spawn(upstreamServer, [...serverOptions(directory, pki, api, etcd), ...tuning, ...extraOptions], { stdio })
     ])
     writeKubeconfig(upstream.kubeconfig, {
       cluster: 'upstream',

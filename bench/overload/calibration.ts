@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { costMs, type Price, type PricedWork, type Prices, sizeOf } from '../../lib/kubernetes/costs/index.js'
 import { processCpuMs } from '../process-usage.js'
 import { killAndWait, unlimitedRate, upstreamScheduler } from '../upstream-control-plane.js'
-import { controllerManager, inFlight, Lab } from './lab.js'
+import { controllerManager, flowControlPath, inFlight, Lab } from './lab.js'
 import { nameOf, objectOf, type Shape } from './objects.js'
 import { speedometer } from './speedometer.js'
 import { type Encoding, mediaTypes, type Request, requireSucceeded, saturate, type UserClient } from './user-client.js'
@@ -112,7 +112,10 @@ async function sampleShape(lab: Lab, shape: Shape): Promise<Sample> {
   const patchJson = (n: number) => patch(n)
   const ms: Sample['ms'] = {}
 
+  // The controllers' watches belong to every real API server, and make its garbage collection dearer.
+  const manager = lab.start(controllerManager, unelected)
   await measure(lab, patchJson) // This warms the server up.
+  await measure(lab, patchJson)
   const { body: stored } = await send({ path: pathOf(0), keepsBody: true })
   // A second API server does nothing for these writes but cache them.
   const cacheMs = await Lab.with(
@@ -121,7 +124,7 @@ async function sampleShape(lab: Lab, shape: Shape): Promise<Sample> {
       await sleep(1000)
       return (await measure(lab, patchJson, { others: second.upstream.pids })).othersMs[0] as number
     },
-    lab.upstream.etcdServers
+    { etcdServers: lab.upstream.etcdServers }
   )
   lab.stepAside()
   ms.cacheEvent = cacheMs
@@ -196,8 +199,6 @@ async function sampleShape(lab: Lab, shape: Shape): Promise<Sample> {
   ms.sendEvent = await msForEachWatcher('', watcherCount)
   ms.skipEvent = await msForEachWatcher('&labelSelector=shard%3Dnone', 5 * watcherCount)
 
-  const manager = lab.start(controllerManager, unelected)
-  await sleep(startS * 1000)
   ms.informerEvent = (await measure(lab, patchJson, { others: [manager.pid as number] })).othersMs[0] as number
   return { kb: stored.length / 1000, ms }
 }
@@ -230,11 +231,10 @@ async function sampleFixedWork(lab: Lab, informerEvent: Price): Promise<Partial<
 
 /** Gives a user a priority level with one seat and no queue, and fills the seat with a request that never ends. */
 async function measureRejection(lab: Lab, prisoner: UserClient, path: string): Promise<number> {
-  await lab.restrict('prisoner', {
-    nominalConcurrencyShares: 0,
-    borrowingLimitPercent: 0,
-    limitResponse: { type: 'Reject' }
-  })
+  const limited = { nominalConcurrencyShares: 0, borrowingLimitPercent: 0, limitResponse: { type: 'Reject' } }
+  const jail = { metadata: { name: 'jail' }, spec: { type: 'Limited', limited } }
+  await lab.create(`${flowControlPath}/prioritylevelconfigurations`, jail)
+  await lab.assign('prisoner', 'jail')
   await sleep(1000)
   const endless = prisoner.open({ method: 'POST', path, contentType: mediaTypes.json })
   await sleep(200)

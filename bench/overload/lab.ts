@@ -12,6 +12,7 @@ import { saturate, UserClient } from './user-client.js'
 
 export const controllerManager = 'kube-controller-manager'
 export const inFlight = 32
+export const flowControlPath = '/apis/flowcontrol.apiserver.k8s.io/v1'
 
 const machineCores = cpus().length
 
@@ -34,9 +35,13 @@ export class Lab {
   }
 
   /** Runs `use` on a new etcd and API server, or on a new API server for the given etcd. */
-  static async with<R>(cores: number, use: (lab: Lab) => Promise<R>, etcdServers = ''): Promise<R> {
+  static async with<R>(
+    cores: number,
+    use: (lab: Lab) => Promise<R>,
+    options: { etcdServers?: string; serverOptions?: string[] } = {}
+  ): Promise<R> {
     pin(0, cores - 1)
-    const upstream = await UpstreamControlPlane.start({ hasDefaults: true, etcdServers })
+    const upstream = await UpstreamControlPlane.start({ hasDefaults: true, ...options })
     if (upstream === undefined) throw new Error("this benchmark needs etcd and Kubernetes' servers on the PATH")
     const lab = new Lab(upstream, cores)
     lab.stepAside()
@@ -92,16 +97,17 @@ export class Lab {
     return client
   }
 
-  /** Moves a `user` to a priority level of its own, with the given limits. */
-  async restrict(name: string, limited: object): Promise<void> {
-    const group = '/apis/flowcontrol.apiserver.k8s.io/v1'
-    const metadata = { name }
-    await this.create(`${group}/prioritylevelconfigurations`, { metadata, spec: { type: 'Limited', limited } })
+  /** Adds a FlowSchema that puts a `user` into a priority level. */
+  async assign(name: string, level: string): Promise<void> {
     const subjects = [{ kind: 'ServiceAccount', serviceAccount: { namespace: 'default', name } }]
     const resourceRules = [{ verbs: ['*'], apiGroups: ['*'], resources: ['*'], namespaces: ['*'], clusterScope: true }]
-    await this.create(`${group}/flowschemas`, {
-      metadata,
-      spec: { matchingPrecedence: 100, priorityLevelConfiguration: metadata, rules: [{ subjects, resourceRules }] }
+    await this.create(`${flowControlPath}/flowschemas`, {
+      metadata: { name },
+      spec: {
+        matchingPrecedence: 100,
+        priorityLevelConfiguration: { name: level },
+        rules: [{ subjects, resourceRules }]
+      }
     })
   }
 

@@ -2,6 +2,7 @@
 // and then at half and at twice that rate.
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { stolenMs } from '../process-usage.js'
 import { upstreamScheduler } from '../upstream-control-plane.js'
 import { controllerManager, inFlight, Lab, sharesCores } from './lab.js'
 import {
@@ -91,13 +92,15 @@ export function runOnUpstream(load: Load): Promise<UpstreamResult> {
       const streams = await Promise.all(Array.from({ length: load.watchers }, () => watcher.watch(request)))
       const [startMs, startUsage] = [performance.now(), process.cpuUsage()]
       const readProbe = speedometer.start()
+      const startStolenMs = stolenMs(load.cores)
       const result = await work()
       const { user, system } = process.cpuUsage(startUsage)
-      const ownCores = (user + system) / 1000 / (performance.now() - startMs)
+      const ownMs = sharesCores(load.cores) ? (user + system) / 1000 : 0
+      const lostCores = (ownMs + stolenMs(load.cores) - startStolenMs) / (performance.now() - startMs)
       for (const stream of streams) stream.close()
       return {
         ...result,
-        cpus: load.cores - probeCores - (sharesCores(load.cores) ? ownCores : 0),
+        cpus: load.cores - probeCores - lostCores,
         probeMs: readProbe()
       }
     }

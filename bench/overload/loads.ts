@@ -30,7 +30,7 @@ export interface Trial {
 export const trialTimes = { half: { leadInS: 0, measuredS: 5 }, twice: { leadInS: 12, measuredS: 8 } } as const
 export type TrialTime = (typeof trialTimes)[keyof typeof trialTimes]
 
-/** What the control plane had of the machine: the cores that the load generator left, and their speed. */
+/** What the control plane had of the machine: the cores that the generator and the host left, and their speed. */
 export interface Machine {
   readonly cpus: number
   readonly probeMs: number

@@ -12,9 +12,13 @@ import { median } from '../measurement-rounds.js'
 import type { Measurement, Scenario } from '../scenario.js'
 import { upstreamScheduler } from '../upstream-control-plane.js'
 import { controllerManager, Lab } from './lab.js'
-import { hasSucceeded, type Request, sendAtRate, type UserClient } from './user-client.js'
+import { hasSucceeded, sendAtRate, type UserClient } from './user-client.js'
 
-const pods = { shape: { resource: 'pods', size: 30 }, count: 1000 } as const
+/** These pods are as large as those of the studies' ReplicaSet. */
+const pods = { shape: { resource: 'pods', size: 3 }, count: 1000 } as const
+/** The studies wait until flow control has counted the pods. Here it counts more often instead. */
+const countsSoon = { serverOptions: ['--etcd-count-metric-poll-period=3s'] }
+const countedMs = 8000
 
 export const overloadStudies: Scenario = {
   name: 'overload-studies',
@@ -23,9 +27,9 @@ export const overloadStudies: Scenario = {
   async run() {
     const measurements: Measurement[] = []
     for (const nodes of [1, 10, 30, 100]) measurements.push(await measureFanOut(nodes))
-    for (const hasSchema of [false, true])
-      for (const rate of [10, 40, 160]) measurements.push(await countLostLeases(rate, hasSchema))
-    for (const backoffS of [0, 10]) measurements.push(await measureRetryStorm(backoffS))
+    for (const level of ['workload-low', 'catch-all', 'exempt'])
+      for (const rate of [10, 20, 40, 80, 160]) measurements.push(await countLostLeases(rate, level))
+    for (const backoffS of [0, 30]) measurements.push(await measureRetryStorm(backoffS))
     return measurements
   }
 }
@@ -65,52 +69,52 @@ function startLeader(lab: Lab, program: typeof controllerManager | typeof upstre
 }
 
 /** A leader that loses its Lease exits. */
-export function countLostLeases(
-  rate: number,
-  hasSchema: boolean,
-  request: Request = { path: '/api/v1/pods' },
-  floodS = 45
-): Promise<Measurement> {
-  return Lab.with(1, async lab => {
-    await lab.populate('load', pods.shape, pods.count)
-    const leaders = [startLeader(lab, controllerManager), startLeader(lab, upstreamScheduler)]
-    const flooder = await lab.user('flood')
-    if (hasSchema)
-      await lab.restrict('flood', {
-        nominalConcurrencyShares: 1,
-        borrowingLimitPercent: 0,
-        limitResponse: { type: 'Reject' }
-      })
-    await sleep(8000)
-    if (leaders.some(({ exitCode }) => exitCode !== null)) throw new Error('a leader exited before the flood')
-    const responses = await sendAtRate(rate, floodS, () => flooder.send({ timeoutS: 10, ...request }))
-    const lost = leaders.filter(({ exitCode }) => exitCode !== null).length
-    const name = `lost Leases, ${rate} lists a second${hasSchema ? ', with a FlowSchema' : ''}`
-    return { name, unit: 'of 2', value: lost, also: { succeeded: responses.filter(hasSucceeded).length } }
-  })
+export function countLostLeases(rate: number, level: string): Promise<Measurement> {
+  const floodS = 45
+  return Lab.with(
+    1,
+    async lab => {
+      await lab.populate('load', pods.shape, pods.count)
+      const leaders = [startLeader(lab, controllerManager), startLeader(lab, upstreamScheduler)]
+      const flooder = await lab.user('flood')
+      await lab.assign('flood', level)
+      await sleep(countedMs)
+      for (const name of [controllerManager, upstreamScheduler])
+        requireSuccess(
+          await lab.admin.request('GET', `/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/${name}`)
+        )
+      const responses = await sendAtRate(rate, floodS, () => flooder.send({ path: '/api/v1/pods', timeoutS: 10 }))
+      const lost = leaders.filter(({ exitCode }) => exitCode !== null).length
+      const name = `lost Leases, ${rate} lists a second in ${level}`
+      return { name, unit: 'of 2', value: lost, also: { succeeded: responses.filter(hasSucceeded).length } }
+    },
+    countsSoon
+  )
 }
 
-export const storm = { rate: 10, timeoutS: 2, retries: 10, beforeS: 5, outageS: 8, afterS: 45, measuredS: 15 }
+const storm = { rate: 10, timeoutS: 1, retries: 100, beforeS: 20, outageS: 20, afterS: 80, measuredS: 10 }
 
 /** Pauses the API server under a steady load, and returns the successful lists a second at the end. */
 export function measureRetryStorm(backoffS: number): Promise<Measurement> {
   const { rate, beforeS, outageS, afterS, measuredS } = storm
-  return Lab.with(1, async lab => {
-    await lab.populate('load', pods.shape, pods.count)
-    const client = await lab.user('flood')
-    const serverPid = lab.upstream.pids[1] as number
-    const endMs = performance.now() + (beforeS + outageS + afterS) * 1000
-    const calls = sendAtRate(rate, beforeS + outageS + afterS, () => listWithRetries(client, backoffS, endMs))
-    await sleep(beforeS * 1000)
-    process.kill(serverPid, 'SIGSTOP')
-    await sleep(outageS * 1000)
-    process.kill(serverPid, 'SIGCONT')
-    const successes = (await calls).filter(
-      atMs => atMs !== undefined && atMs > endMs - measuredS * 1000 && atMs <= endMs
-    )
-    const name = `lists after the outage, back-off ${backoffS} s`
-    return { name, unit: 'a second', value: successes.length / measuredS }
-  })
+  return Lab.with(
+    1,
+    async lab => {
+      await lab.populate('load', pods.shape, pods.count)
+      const client = await lab.user('flood')
+      const serverPid = lab.upstream.pids[1] as number
+      const endMs = performance.now() + (beforeS + outageS + afterS) * 1000
+      const calls = sendAtRate(rate, beforeS + outageS + afterS, () => listWithRetries(client, backoffS, endMs))
+      await sleep(beforeS * 1000)
+      process.kill(serverPid, 'SIGSTOP')
+      await sleep(outageS * 1000)
+      process.kill(serverPid, 'SIGCONT')
+      const isMeasured = (atMs = 0) => atMs > endMs - measuredS * 1000 && atMs <= endMs
+      const name = `lists after the outage, back-off ${backoffS} s`
+      return { name, unit: 'a second', value: (await calls).filter(isMeasured).length / measuredS }
+    },
+    countsSoon
+  )
 }
 
 /** Retries as a flood does, and returns the time of the success. */
