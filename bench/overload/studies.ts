@@ -27,8 +27,8 @@ export const overloadStudies: Scenario = {
   async run() {
     const measurements: Measurement[] = []
     for (const nodes of [1, 10, 30, 100]) measurements.push(await measureFanOut(nodes))
-    for (const level of ['workload-low', 'catch-all', 'exempt'])
-      for (const rate of [10, 20, 40, 80, 160]) measurements.push(await countLostLeases(rate, level))
+    for (const level of ['workload-low', 'catch-all']) measurements.push(await countLostLeases(160, level))
+    for (const rate of [10, 20, 40]) measurements.push(await countLostLeases(rate, 'exempt'))
     for (const backoffS of [0, 30]) measurements.push(await measureRetryStorm(backoffS))
     return measurements
   }
