@@ -15,7 +15,8 @@ manifests:
         - subjects: [{ kind: ServiceAccount, serviceAccount: { namespace: default, name: flood } }]
           resourceRules: [{ verbs: [list], apiGroups: [""], resources: [pods], clusterScope: true }]
 always:
-  - { parts: scheduler, where: { leads: true }, count: 1 }
+  - { name: the scheduler leads, parts: scheduler, where: { leads: true }, count: 1 }
+  - { name: the controller manager leads, parts: controller-manager, where: { leads: true }, count: 1 }
 steps:
   - name: create 1,000 pods, which no scheduler places
     apply:
