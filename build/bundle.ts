@@ -59,6 +59,8 @@ const requireBanner =
 const urlBanner = "const __moduleUrl = require('node:url').pathToFileURL(__filename).href;"
 
 const upFile = 'command-up.cjs'
+/** Shorter names save a fifth of a module. In the many small ones, that is not worth the time. */
+const shortenedModuleBytesMin = 100_000
 
 /**
  * No thread can start until `kabuki up` has loaded. So, like a thread's code, the command is one precompiled file
@@ -99,8 +101,8 @@ export async function bundle(): Promise<void> {
 }
 
 /** Bundles the command, and the processes and workers that it starts, as ES modules that share chunks. */
-function bundleCommand(outdir: string): Promise<Metafile> {
-  return build({
+async function bundleCommand(outdir: string): Promise<Metafile> {
+  const { metafile } = await build({
     ...common,
     entryPoints: [
       { in: 'bin/kabuki.ts', out: 'kabuki' },
@@ -135,14 +137,17 @@ function bundleCommand(outdir: string): Promise<Metafile> {
     splitting: true,
     format: 'esm',
     banner: { js: requireBanner }
-  }).then(({ metafile }) => {
-    for (const file of Object.keys(metafile.outputs)) {
-      const text = readFileSync(`${checkout}${file}`, 'utf8')
-      if (text !== escapeNonAscii(text)) writeFileSync(`${checkout}${file}`, escapeNonAscii(text))
-    }
-    chmodSync(`${outdir}/kabuki.js`, 0o755)
-    return metafile
   })
+  await Promise.all(Object.keys(metafile.outputs).map(file => compactModule(`${checkout}${file}`)))
+  chmodSync(`${outdir}/kabuki.js`, 0o755)
+  return metafile
+}
+
+async function compactModule(file: string): Promise<void> {
+  const text = readFileSync(file, 'utf8')
+  const isShortened = !hasSourceMaps && text.length >= shortenedModuleBytesMin
+  const compacted = escapeNonAscii(isShortened ? await shortenLocalNamesOfModule(text) : text)
+  if (compacted !== text) writeFileSync(file, compacted)
 }
 
 /** These scripts share no chunks, so that they start quickly. */
@@ -286,4 +291,10 @@ function threadEntrySource(actors: readonly string[]): string {
  */
 async function shortenLocalNames(script: string): Promise<string> {
   return (await transform(script, { minifyIdentifiers: true, minifyWhitespace: true, target: 'node20' })).code
+}
+
+/** esbuild also renames the top-level names of a module, unless a direct `eval` could refer to them. */
+async function shortenLocalNamesOfModule(module: string): Promise<string> {
+  const pin = 'eval("keep the top-level names");'
+  return (await shortenLocalNames(`${module}\n${pin}`)).replace(pin, '')
 }
