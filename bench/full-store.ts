@@ -107,7 +107,7 @@ async function fill(load: HttpLoad, names: string[]): Promise<void> {
 
 async function list(load: HttpLoad, names: string[]): Promise<void> {
   const missing = new Set(names)
-  for (let next: string | undefined = ''; next !== undefined; ) {
+  for (let next: string | undefined = ''; next !== undefined;) {
     const page: string = `${secrets}?limit=${pageItems}&continue=${encodeURIComponent(next)}`
     const { items, metadata } = JSON.parse(
       requireSuccess(await withRetries(() => load.request('GET', page))).body.toString()

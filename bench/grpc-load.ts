@@ -70,7 +70,7 @@ export class GrpcLoad {
     let done = 0
     let failed = 0
     const runWorker = async (): Promise<void> => {
-      for (let nowMs = performance.now(); nowMs < endMs; ) {
+      for (let nowMs = performance.now(); nowMs < endMs;) {
         const sentMs = nowMs
         const failure = await this.#runOperation(op, next++).then(
           () => undefined,

@@ -1,7 +1,7 @@
 // The baseline of the API benchmark is a bare node:http2 server over TLS. It runs in a worker thread, and serves the
 // same bytes as the API server from memory.
 
-import { createSecureServer, type ServerHttp2Stream } from 'node:http2'
+import { createSecureServer, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2'
 import type { AddressInfo } from 'node:net'
 import { parentPort, workerData } from 'node:worker_threads'
 
@@ -23,7 +23,7 @@ const server = createSecureServer({
   settings: { maxConcurrentStreams: 4096, initialWindowSize: 1 << 20 }
 })
 
-server.on('stream', (stream, requestHeaders) => {
+server.on('stream', (stream: ServerHttp2Stream, requestHeaders: IncomingHttpHeaders) => {
   const path = requestHeaders[':path'] as string
   stream.on('error', () => undefined)
   if (path.includes('watch')) {

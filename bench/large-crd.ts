@@ -52,7 +52,7 @@ export function generateCrd(n: number): Json {
     Array.from({ length: words }, () => vocabulary[randomBelow(1 + randomBelow(vocabulary.length))]).join(' ')
   const object = (count: number): Json => {
     const properties: Record<string, Json> = {}
-    for (let remaining = count; remaining > 0; ) {
+    for (let remaining = count; remaining > 0;) {
       const size =
         remaining > fieldsPerObject && randomBelow(3) === 0
           ? Math.min(remaining - 1, fieldsPerObject + randomBelow(remaining >> 1))

@@ -27,10 +27,7 @@ const kinds =
   'store apiserver controller controller-manager scheduler container kubelet kube-proxy containers dns fabric dashboard node'.split(
     ' '
   )
-/**
- * Since Node 22.15, `kabuki` configures the C library to return freed memory to the system, which `node kabuki.js`
- * cannot do.
- */
+/** `kabuki` configures the C library to return freed memory to the system, which `node kabuki.js` cannot do. */
 const launchCommands = {
   kabuki: [kabukiCommand],
   node: [process.execPath, kabukiCommand.replace(/launcher\.js$/, 'kabuki.js')]

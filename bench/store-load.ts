@@ -134,7 +134,7 @@ function* measure(ctx: LoadContext, store: StoreRef, { op, inFlight, forMs }: Lo
   let failed = 0
   let running = inFlight
   const runWorker = function* (): Flow<void> {
-    for (let nowMs = ctx.nowMs; nowMs < endMs; ) {
+    for (let nowMs = ctx.nowMs; nowMs < endMs;) {
       const number = next++
       const sentMs = nowMs
       const reply = yield* runOperation(store, op, number)

@@ -12,11 +12,10 @@ import { launchEnv, launchOptions } from '../lib/runtime/threads/index.js'
 const commandUrl = new URL('kabuki.js', import.meta.url)
 const command = fileURLToPath(commandUrl)
 
-/** Replaces this process with one that has the settings. Before Node 22.15, this run continues without them. */
+/** Replaces this process with one that has the settings. */
 function restartWithSettings(): void {
-  const { execve } = process as { execve?: (file: string, args: string[], env: NodeJS.ProcessEnv) => never }
   const args = [process.execPath, ...launchOptions(), ...process.execArgv, command, ...process.argv.slice(2)]
-  execve?.(process.execPath, args, launchEnv(process.env))
+  process.execve?.(process.execPath, args, launchEnv(process.env))
 }
 
 if (hasLinuxKernel) {

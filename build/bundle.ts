@@ -42,7 +42,7 @@ const hasSourceMaps = process.argv.includes('--source-maps')
 const common = {
   bundle: true,
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   plugins: [externalLibrariesPlugin] as [typeof externalLibrariesPlugin],
   metafile: true,
   absWorkingDir: checkout,
@@ -290,7 +290,7 @@ function threadEntrySource(actors: readonly string[]): string {
  * script's top-level names alone, so stack traces still name functions, classes and public methods.
  */
 async function shortenLocalNames(script: string): Promise<string> {
-  return (await transform(script, { minifyIdentifiers: true, minifyWhitespace: true, target: 'node20' })).code
+  return (await transform(script, { minifyIdentifiers: true, minifyWhitespace: true, target: 'node26' })).code
 }
 
 /** esbuild also renames the top-level names of a module, unless a direct `eval` could refer to them. */

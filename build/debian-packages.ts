@@ -43,7 +43,7 @@ export const unpackDebianPackage = (
     const workDir = path.join(folder, 'apt')
     const download = createDownloader(workDir)
     const seen = new Set<string>()
-    for (let names = [name]; names.length > 0; ) {
+    for (let names = [name]; names.length > 0;) {
       for (const packageName of names) seen.add(packageName)
       const dependencies = download(names).flatMap(archive => {
         run(workDir, 'dpkg-deb', '--extract', archive, folder)

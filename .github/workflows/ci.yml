@@ -1,4 +1,4 @@
-# Every change must pass lint and tests on each supported Node, and the same seeds must give the same traces on all of them.
+# Every change must pass lint and tests.
 name: ci
 
 on:
@@ -22,29 +22,17 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
-    strategy:
-      fail-fast: false
-      matrix:
-        node: [20, 22, 24, 26]
     env:
       # The step with --root runs the tests that need these.
       KABUKI_MAY_SKIP: needs root|/dev/fuse|NO CGROUP
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
-        with:
-          node: ${{ matrix.node }}
-      - if: matrix.node == 26
-        run: npm install --global npm@latest
+      - run: npm install --global npm@latest
       - run: npm run lint
       - run: npm test
       - run: npm run test:slow
       - run: sudo -E env "PATH=$PATH" KABUKI_MAY_SKIP= npm test -- --root
-      - run: node dist/bundle/kabuki.js sim --workload all --seeds 20 -o json | grep traceHash > hashes-${{ matrix.node }}.txt
-      - uses: actions/upload-artifact@v4
-        with:
-          name: hashes-${{ matrix.node }}
-          path: hashes-${{ matrix.node }}.txt
 
   dashboard:
     runs-on: ubuntu-24.04
@@ -73,7 +61,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 22
+          node-version: 26
           cache: npm
       - uses: azure/setup-kubectl@v4
         with:
@@ -87,12 +75,3 @@ jobs:
       - run: npm run lint
       - run: npm test
       - run: npm run test:slow
-
-  same:
-    needs: test
-    runs-on: ubuntu-24.04
-    steps:
-      - uses: actions/download-artifact@v4
-        with:
-          merge-multiple: true
-      - run: for node in 22 24 26; do cmp hashes-20.txt "hashes-$node.txt"; done

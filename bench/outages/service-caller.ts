@@ -31,7 +31,7 @@ console.log('ready')
 await once(process.stdin.resume(), 'end')
 
 const calls: Promise<boolean>[] = []
-for (const startMs = performance.now(); calls.length * probeIntervalMs < Number(windowMs); ) {
+for (const startMs = performance.now(); calls.length * probeIntervalMs < Number(windowMs);) {
   calls.push(call())
   await sleep(Math.max(0, startMs + calls.length * probeIntervalMs - performance.now()))
 }

@@ -126,7 +126,7 @@ function* propose(ctx: Context<ProposerState>, state: ProposerState): Flow {
   while (state.chosen.length < slotsMax) {
     yield* sleep(200 + ctx.random() * 200)
     const ownValue = Math.floor(ctx.random() * 1e6)
-    for (let value: number | undefined; value !== ownValue; ) {
+    for (let value: number | undefined; value !== ownValue;) {
       value = yield* runBallot(ctx, state, ownValue)
       if (value === undefined) yield* sleep(10 + ctx.random() * 40)
       else {

@@ -231,7 +231,7 @@ const server: Actor<Server, { bug: Bug | undefined }, State, 'election' | 'heart
 }
 
 function* write(ctx: Context): Flow {
-  for (let serverIndex = 0; ; ) {
+  for (let serverIndex = 0; ;) {
     const value = Math.floor(ctx.random() * 1e6)
     const outcome = yield* ask(servers[serverIndex] as Address<Server>, requestMs, 'propose', { value })
     if (!outcome.ok) serverIndex = (serverIndex + 1) % servers.length

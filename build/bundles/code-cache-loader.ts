@@ -6,7 +6,7 @@
 // quarter less CPU. Every Node also does this for code that the build could compile but not run, such as `kabuki up`
 // itself.
 //
-// Cached code cannot call `import()` (Node 20 throws "A dynamic import callback was not specified"), so the loader
+// Cached code cannot call `import()` (Node throws "A dynamic import callback was not specified"), so the loader
 // passes it a function for that.
 
 import { createHash } from 'node:crypto'

@@ -71,7 +71,7 @@ const omittedPackages = ['sql.js', 'quickjs-emscripten', '@mongodb-js/zstd', 'no
 const common = {
   bundle: true,
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   minify: true,
   metafile: true,
   legalComments: 'eof',

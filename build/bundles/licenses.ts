@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Metafile } from 'esbuild'
 import { checkout } from '../paths.js'
+import { clientPackage } from '../schemas/client-models.js'
 
 const licenseFile = /^(licen[cs]e|copying|notice)/i
 /** These packages have bundled their dependencies themselves, so esbuild does not see those. */
@@ -11,7 +12,7 @@ const prebundled = ['just-bash']
 /** This package (build/stubs) takes the place of the dependencies that kabuki neither runs nor ships. */
 const placeholder = 'kabuki-empty-stub'
 /** The build extracts API descriptions and protocol definitions from these packages (build/schemas). */
-const schemaSources = ['node_modules/@kubernetes/client-node', 'node_modules/etcd3']
+const schemaSources = [`node_modules/${clientPackage}`, 'node_modules/etcd3']
 const upstreamNotices = [
   'Kubernetes (Apache-2.0)\n\nCopyright The Kubernetes Authors.\nThe API schemas and their descriptions are derived from Kubernetes.',
   'etcd (Apache-2.0)\n\nCopyright The etcd Authors. Copyright 2014 CoreOS, Inc.\nThe definitions of the v3 protocol are derived from etcd.'

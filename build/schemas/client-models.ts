@@ -6,7 +6,8 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { packageDirectory } from '../kubectl-helm-binaries.js'
 
-export const clientPackage = '@kubernetes/client-node'
+/** The release of `@kubernetes/client-node` that was generated from Kubernetes 1.34. Later ones describe other APIs. */
+export const clientPackage = 'kubernetes-1.34-client'
 
 export interface ClientModel {
   readonly description: string

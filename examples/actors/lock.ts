@@ -69,7 +69,7 @@ const counterAt: Address<Counter> = 'storage/counter'
 const worker: Actor = { init: ctx => ctx.run(work(ctx)), on: {} }
 
 function* work(ctx: Context): Flow {
-  for (let added = 0; ; ) {
+  for (let added = 0; ;) {
     ctx.show({ added })
     yield* sleep(50 + ctx.random() * 100)
     if (yield* addOne(ctx)) added++

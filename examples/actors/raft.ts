@@ -175,7 +175,7 @@ const server: Actor<Server, State['durable'], State> = {
 const client: Actor = { init: ctx => ctx.run(write(ctx)), on: {} }
 
 function* write(ctx: Context): Flow {
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const outcome = yield* ask(servers[at] as Address<Server>, requestMs, 'propose', {
       value: Math.floor(ctx.random() * 1000)
     })

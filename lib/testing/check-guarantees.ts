@@ -89,7 +89,7 @@ export async function checkCluster(
   history.initialize(initialChanges, initialReply.revision)
   let changes = 0
   const catchUp = async (): Promise<void> => {
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       const reply = await fetchChanges({ after: checker.snapshot.revision })
       const next = changesOf(reply)
       checker.applyChanges(next, reply.revision)

@@ -9,8 +9,7 @@ import { readKubeconfig, writeKubeconfig } from '../hosts/threads/index.js'
 
 /** A service account as `namespace/name`, or any user. `namespace` sets the default namespace in the kubeconfig. */
 export type Account =
-  | string
-  | { readonly user: string; readonly groups?: readonly string[]; readonly namespace?: string }
+  string | { readonly user: string; readonly groups?: readonly string[]; readonly namespace?: string }
 
 type IssueCertificate = (client: {
   user: string

@@ -35,7 +35,7 @@ export async function waitUntilSettled(
   if (!(quietMs >= 0 && quietMs <= quietMsMax))
     throw new RangeError(`quietMs must be between 0 and ${quietMsMax}, not ${quietMs}`)
   if (!(timeoutMs >= 0)) throw new RangeError(`timeoutMs must be a number of milliseconds, not ${timeoutMs}`)
-  for (const untilMs = performance.now() + timeoutMs; ; ) {
+  for (const untilMs = performance.now() + timeoutMs; ;) {
     signal?.throwIfAborted()
     const forMs = Math.min(callMsMax, untilMs - performance.now())
     const programsBefore = programs()

@@ -12,7 +12,7 @@ import { run } from './cli-cluster-harness.js'
 
 const npmPackage = `node-${process.platform === 'darwin' && process.arch === 'arm64' ? 'bin-' : ''}${process.platform}-${process.arch}`
 
-/** Returns the releases to test, such as `20.19.0`, `21` and `22`. */
+/** Returns the releases to test, such as `26.0.0` and `27`. */
 export async function listNodeJsReleases(): Promise<readonly string[]> {
   const { engines } = JSON.parse(readFileSync(path.join(dist, '../package.json'), 'utf8'))
   const [major = 0, minor = 0, patch = 0] = engines.node.replace('>=', '').split('.').map(Number)

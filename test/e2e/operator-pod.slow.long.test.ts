@@ -32,7 +32,7 @@ const env = [
 ]
 
 async function outputOf(program: Program): Promise<Record<string, string>> {
-  for (const untilMs = performance.now() + 60_000; program.exits.length === 0 && performance.now() < untilMs; )
+  for (const untilMs = performance.now() + 60_000; program.exits.length === 0 && performance.now() < untilMs;)
     await sleep(20)
   return JSON.parse(program.log)
 }

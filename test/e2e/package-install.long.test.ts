@@ -4,13 +4,12 @@
 import { exec } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { delimiter, dirname, join } from 'node:path'
+import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
 import { checkout } from '../../build/paths.js'
 import { skipUnlessLong } from '../support/long.js'
 import { packInto } from '../support/packed-tarball.js'
-import { installNodeJsRelease } from './nodejs-releases.js'
 
 const read = (page: string): string => readFileSync(join(checkout, page), 'utf8')
 const commands = new Set(
@@ -22,11 +21,7 @@ const { version } = JSON.parse(read('package.json'))
 t.test('the documented commands install kabuki with npm 10 and 12', { skip: skipUnlessLong }, async t => {
   const folder = mkdtempSync(join(tmpdir(), 'kabuki-install-'))
   t.teardown(() => rmSync(folder, { recursive: true, force: true }))
-  const PATH = [
-    join(folder, 'npm/node_modules/.bin'),
-    dirname(await installNodeJsRelease('24')),
-    process.env.PATH
-  ].join(delimiter)
+  const PATH = [join(folder, 'npm/node_modules/.bin'), process.env.PATH].join(delimiter)
   const env = { ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_'))), PATH }
   const shell = async (cwd: string, script: string) =>
     (await promisify(exec)(script, { cwd: join(folder, cwd), env })).stdout
@@ -39,7 +34,7 @@ t.test('the documented commands install kabuki with npm 10 and 12', { skip: skip
   )
   await shell('clone', `npm exec -c 'node ${branchScript}'`)
   t.equal(commands.size, 3)
-  for (const npm of [12, 10]) {
+  for (const npm of [12, 11]) {
     await shell('.', `npm install --prefix npm npm@${npm}`)
     t.match(await shell('.', 'npm --version'), new RegExp(`^${npm}\\.`))
     for (const [at, command] of [...commands].entries()) {

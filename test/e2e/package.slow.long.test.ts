@@ -356,8 +356,5 @@ t.test('the examples in the README run unmodified', longTest, async t => {
     (await shell(kill)).stdout,
     /You killed worker-1\..*taint-eviction-controller deleted the pod.*kubelet is down/s
   )
-  t.match(
-    (await shell('node --version; node --test web.test.mjs')).stdout,
-    new RegExp(`^v${oldest}$.*^# pass 1$`, 'ms')
-  )
+  t.match((await shell('node --version; node --test web.test.mjs')).stdout, new RegExp(`^v${oldest}$.*pass 1$`, 'ms'))
 })

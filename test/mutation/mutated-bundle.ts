@@ -53,7 +53,7 @@ export async function bundleRunner(
     outfile,
     bundle: true,
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     format: 'esm',
     external: ['just-bash', 'piscina'],
     logLevel: 'silent',

@@ -6,7 +6,7 @@
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { tuneForShortSimulations } from '../../lib/runtime/threads/process-launch-tuning.js'
+import { tuneForSustainedLoad } from '../../lib/runtime/threads/process-launch-tuning.js'
 import { SeedPool } from '../../lib/runtime/threads/seed-pool.js'
 import { isLong } from '../support/long.js'
 import { mutations } from './index.js'
@@ -15,7 +15,7 @@ import type { Mutation } from './mutation.js'
 import { type SeedSearchResult, searchSeeds } from './seed-search.js'
 import { type MutationWorkload, mutationWorkloads, type runners } from './workloads.js'
 
-tuneForShortSimulations()
+tuneForSustainedLoad()
 
 const concurrency = 2
 const controlSeeds = { raft: 100, 'request-reply': 20, store: 4, lease: 10, auth: 6, node: 5, cluster: 1 }

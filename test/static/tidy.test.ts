@@ -71,16 +71,20 @@ const rules: readonly Rule[] = [
     good: ['test/a.test.ts', 't.strictSame(a, []); t.match(f([], {}), { a: {}, b: g([]), c: d ?? [] })']
   },
   {
-    name: 'tests draw random values from a seed',
+    name: 'tests draw random values from a seed, and wait for their properties',
     check: checkSeeds,
     bad: [
       'f({ random: Math.random })',
-      'fc.assert(property); f({ seed: 1 })',
-      'fc.assert(fc.property(fc.record({ seed }), f), { numRuns: 5 })',
-      'fc.sample(fc.nat(), 5)',
+      'fc.assert(property, { seed: 1 })',
+      'await fc.assert(property); f({ seed: 1 })',
+      'await fc.assert(fc.property(fc.record({ seed }), f), { numRuns: 5 })',
+      'await fc.sample(fc.nat(), 5)',
       'fc.configureGlobal({ seed: 1 })'
     ].map(text => ['test/a.test.ts', text]),
-    good: ['test/a.test.ts', "fc.assert(fc.property(a, b => f(b, ')')), { numRuns: 5, seed: 1 }); f('Math.random()')"]
+    good: [
+      'test/a.test.ts',
+      "await fc.assert(fc.property(a, b => f(b, ')')), { numRuns: 5, seed: 1 }); f('Math.random()')"
+    ]
   },
   {
     name: 'lookups by a user-supplied key ignore inherited properties',

@@ -2,9 +2,6 @@ name: Set up
 description: Installs Node, the npm packages, and the system programs that the tests need on Ubuntu 24.04.
 
 inputs:
-  node:
-    description: The major version of Node.
-    default: "20"
   upstream:
     description: Also install etcd and the programs of Kubernetes 1.34 from conda-forge.
     default: "false"
@@ -14,7 +11,7 @@ runs:
   steps:
     - uses: actions/setup-node@v4
       with:
-        node-version: ${{ inputs.node }}
+        node-version: 26
         cache: npm
     - shell: bash
       run: |

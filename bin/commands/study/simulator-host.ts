@@ -3,7 +3,7 @@
 import { availableParallelism } from 'node:os'
 import { seedModuleUrlOf, seedPoolUrl } from '../../../lib/hosts/simulator/node/index.js'
 import { quoteShellArg } from '../../../lib/hosts/threads/index.js'
-import { tuneForShortSimulations } from '../../../lib/runtime/threads/index.js'
+import { tuneForSustainedLoad } from '../../../lib/runtime/threads/index.js'
 import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
 import {
   type Experiment,
@@ -29,7 +29,7 @@ export async function createSimulatorHost(
   jobs = availableParallelism()
 ): Promise<StudyHost> {
   for (const { experiment } of study.variants) await validateForSimulator(experiment)
-  tuneForShortSimulations()
+  tuneForSustainedLoad()
   const pool = new SeedPool({ threads: Math.min(jobs, runCount), worker: seedPoolUrl })
   const module = seedModuleUrlOf('study')
   return {

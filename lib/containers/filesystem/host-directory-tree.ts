@@ -191,7 +191,7 @@ export abstract class HostTree extends FileTree {
 
   protected override put(file: FileNode, offset: number, content: Uint8Array, operation: string): void {
     this.#write(file as HostFile, offset + content.length, operation, descriptor => {
-      for (let done = 0; done < content.length; )
+      for (let done = 0; done < content.length;)
         done += fs.writeSync(descriptor, content, done, content.length - done, offset + done)
     })
   }

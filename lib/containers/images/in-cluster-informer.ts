@@ -76,7 +76,7 @@ export class InClusterInformer {
   }
 
   *#listAndWatch(list: string, count: number, reconcile: () => Flow<boolean>): Flow<void> {
-    for (let lastError = ''; ; ) {
+    for (let lastError = ''; ;) {
       const response = yield* requestApi(this.#process, 'GET', list, undefined, metadataOnly)
       if (response?.status !== 200) {
         if (lastError !== errorMessageOf(response)) this.#process.err(`waits for ${list}: ${errorMessageOf(response)}`)

@@ -33,7 +33,7 @@ export class Freezer {
   /** Wraps a flow so that it takes no step while the container is frozen. */
   *gate(flow: Flow<void>): Flow<void> {
     try {
-      for (let result: unknown; ; ) {
+      for (let result: unknown; ;) {
         while (this.isFrozen) yield* sleep('monotonic', pollMs)
         const step = flow.next(result)
         if (step.done === true) return

@@ -228,7 +228,7 @@ export class ComponentFaults {
         !parts.some(component => hasEffect(this.#lastSent, this.targets.placeOf(component), 'isDown'))
       )
     }
-    for (const deadlineMs = performance.now() + restartMsMax; isRestarting() && performance.now() < deadlineMs; )
+    for (const deadlineMs = performance.now() + restartMsMax; isRestarting() && performance.now() < deadlineMs;)
       await sleep(pollMs)
   }
 

@@ -43,7 +43,7 @@ export async function withProcessLock<V>(name: string, work: () => Promise<V>): 
   const address = `127.252.${digest[2]}.${(digest[3] as number) % 255}`
   let lock = (): Promise<Release> => listenExclusively(address, port)
   let release: Release | undefined
-  for (const untilMs = performance.now() + lockTimeoutMs; release === undefined && performance.now() < untilMs; ) {
+  for (const untilMs = performance.now() + lockTimeoutMs; release === undefined && performance.now() < untilMs;) {
     try {
       release = await lock()
     } catch (error) {

@@ -51,7 +51,7 @@ export class FrameReader {
       this.#chunks = []
     }
     let offset = 0
-    for (this.#bytesNeeded = frameHeaderBytes; bytes.length - offset >= frameHeaderBytes; ) {
+    for (this.#bytesNeeded = frameHeaderBytes; bytes.length - offset >= frameHeaderBytes;) {
       const length = lengthAt(bytes, offset)
       const error = this.#checkHeader(bytes[offset] as number, length)
       if (error !== undefined) return error

@@ -10,8 +10,7 @@ const connectionsMax = 4096
 
 /**
  * How many streams a client may reset in a burst and per second before its connection is closed (CVE-2023-44487). The
- * limits let a legitimate client close a thousand watches at once. Node supports these options since 22.10, and earlier
- * versions use 1,000 and 33.
+ * limits let a legitimate client close a thousand watches at once.
  */
 export const resetLimits = { streamResetBurst: 16_384, streamResetRate: 4096 }
 
@@ -22,7 +21,7 @@ export interface ClosableListener {
 
 /**
  * These listeners are closed when the thread exits. Otherwise their sockets would still be read, and HTTP/2 would abort
- * the whole process because no JavaScript can run (Node 20: `onread->IsFunction()`).
+ * the whole process because no JavaScript can run (`onread->IsFunction()`).
  */
 const openListeners = new Set<ClosableListener>()
 process.on('exit', () => {
@@ -45,7 +44,7 @@ export function trackConnections(server: NetServer): ReadonlySet<Socket> {
     socket.on('error', () => undefined)
     socket.on('close', () => sockets.delete(socket))
   })
-  // In Node 20.19, a TLS socket has no error listener of its own after the handshake.
+  // Node removes its own error listener from a TLS socket after the handshake.
   server.on('secureConnection', (socket: Socket) => socket.on('error', () => undefined))
   server.on('tlsClientError', () => undefined)
   return sockets

@@ -4,8 +4,6 @@
 // each client whose endpoint has accepted, and the client's socket reports `connect` only then. A reset before that is
 // reported as a refusal.
 
-/// <reference lib="es2024.sharedmemory" />
-
 import type * as net from 'node:net'
 import { crc32c } from '../../runtime/std/index.js'
 

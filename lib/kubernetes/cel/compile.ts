@@ -22,8 +22,7 @@ export interface CompiledExpression {
 }
 
 export type CompileResult =
-  | { readonly ok: true; readonly compiled: CompiledExpression }
-  | { readonly ok: false; readonly error: string }
+  { readonly ok: true; readonly compiled: CompiledExpression } | { readonly ok: false; readonly error: string }
 
 export interface CompileOptions {
   readonly variables: VariableTypes

@@ -19,7 +19,7 @@ const controlEscapes: Readonly<Record<string, string>> = {
 export function parseFieldPath(text: string, schema: RuleSchema): string | undefined {
   let currentSchema: RuleSchema | undefined = schema
   let path = ''
-  for (let rest = text; rest !== ''; ) {
+  for (let rest = text; rest !== '';) {
     const match = segmentPattern.exec(rest)
     if (match === null || currentSchema === undefined) return undefined
     const name = match[1] ?? (match[2] ?? '').replace(/\\(.)/g, (_, letter: string) => controlEscapes[letter] ?? letter)

@@ -27,8 +27,7 @@ export interface RuleCompileOptions {
 }
 
 export type RuleCompileResult =
-  | { readonly ok: true; readonly rule: ValidationRule }
-  | { readonly ok: false; readonly errors: readonly FieldError[] }
+  { readonly ok: true; readonly rule: ValidationRule } | { readonly ok: false; readonly errors: readonly FieldError[] }
 
 export interface ValidationRule {
   /** Whether this is a transition rule, which is a rule that references `oldSelf`. */

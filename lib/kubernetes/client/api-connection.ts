@@ -135,7 +135,7 @@ export class ApiConnection {
     const deadlineMs = startedMs + (timeoutMs ?? Number.POSITIVE_INFINITY)
     const failedServers = new Set<ApiRef>()
     let quickRetries: BackOff | undefined
-    for (let retries = 0, refusals = 0; ; ) {
+    for (let retries = 0, refusals = 0; ;) {
       const connection = this.#current
       const attemptMs = Math.min(Math.max(1, deadlineMs - this.#ctx.nowMs), attemptTimeoutMs)
       const outcome = this.#isBalancerDown ? failure(noServer) : yield* connection.ask(attemptMs, 'request', request)

@@ -17,7 +17,7 @@ export function* forEachPage<T extends ApiObject>(
   readPage: (paging: Paging) => Flow<ApiResult<ApiList<T>>>,
   onItems?: (items: readonly T[]) => void
 ): Flow<ApiResult<undefined>> {
-  for (let continueToken: string | undefined; ; ) {
+  for (let continueToken: string | undefined; ;) {
     const page = yield* readPage({ limit: pageSize, continue: continueToken })
     if (!page.ok) return page
     onItems?.(page.value.items)

@@ -308,7 +308,7 @@ export class ControllerScope {
     this.#publishProblems()
     if (!this.synced) return
     for (const loop of this.#loops) {
-      for (; loop.activeWorkers < loop.workers; ) {
+      for (; loop.activeWorkers < loop.workers;) {
         const key = this.#take(loop)
         if (key === undefined) break
         loop.activeWorkers++

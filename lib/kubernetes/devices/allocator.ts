@@ -38,8 +38,7 @@ export interface AllocationInput extends DevicesInUse {
  * could not be carried out.
  */
 export type AllocationOutcome =
-  | { readonly allocations: readonly DeviceAllocation[] | undefined }
-  | { readonly error: string }
+  { readonly allocations: readonly DeviceAllocation[] | undefined } | { readonly error: string }
 
 const stepsMax = 100_000
 const devicesMax = 32 // The maximum number of devices per claim.

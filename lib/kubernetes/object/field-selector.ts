@@ -12,8 +12,7 @@ export interface FieldSelector {
 }
 
 export type FieldSelectorResult =
-  | { readonly ok: true; readonly selector: FieldSelector }
-  | { readonly ok: false; readonly fault: string }
+  { readonly ok: true; readonly selector: FieldSelector } | { readonly ok: false; readonly fault: string }
 
 const commonFields = ['metadata.name', 'metadata.namespace']
 

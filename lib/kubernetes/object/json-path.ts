@@ -33,7 +33,7 @@ const filterPattern = /^\?\s*\((.*)\)$/s
 
 function readSteps(text: string): readonly PathStep[] | undefined {
   const steps: PathStep[] = []
-  for (let rest = text; rest !== '' && rest !== '.'; ) {
+  for (let rest = text; rest !== '' && rest !== '.';) {
     if (steps.length >= stepsMax) return undefined
     if (rest.startsWith('..')) {
       steps.push({ kind: 'below' })

@@ -23,8 +23,7 @@ export interface Selector {
 }
 
 export type SelectorResult =
-  | { readonly ok: true; readonly selector: Selector }
-  | { readonly ok: false; readonly fault: string }
+  { readonly ok: true; readonly selector: Selector } | { readonly ok: false; readonly fault: string }
 
 export const everything: Selector = { requirements: [] }
 export const nothing: Selector = { requirements: [], nothing: true }

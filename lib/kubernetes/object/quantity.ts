@@ -15,8 +15,7 @@ export interface Quantity {
 }
 
 export type QuantityResult =
-  | { readonly ok: true; readonly quantity: Quantity }
-  | { readonly ok: false; readonly fault: string }
+  { readonly ok: true; readonly quantity: Quantity } | { readonly ok: false; readonly fault: string }
 
 /** The limit is in characters. Upstream has none, but no realistic quantity is longer. */
 export const quantityTextMax = 256

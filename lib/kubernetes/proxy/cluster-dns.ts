@@ -163,7 +163,7 @@ const typeOf = (address: string): 'A' | 'AAAA' => (address.includes(':') ? 'AAAA
 /** Follows a CNAME chain. If the last name is in the cluster, the response has that name's status (RFC 6604, 3). */
 function resolveAlias(name: string, type: string, external: string, source: ClusterDnsSource): DnsResponse {
   const records: DnsRecord[] = []
-  for (let at = name, target = external.replace(/\.$/, ''); records.length < aliasesMax; ) {
+  for (let at = name, target = external.replace(/\.$/, ''); records.length < aliasesMax;) {
     records.push({ type: 'CNAME', name: at, target })
     const isClusterName = isWithin(target.toLowerCase(), clusterDomain) || isHostAlias(target, source)
     if (type === 'CNAME' || type === 'ANY' || !isClusterName) return { ...noData, records }

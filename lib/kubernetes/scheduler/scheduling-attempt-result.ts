@@ -10,11 +10,7 @@ import type { PreemptionCandidates } from './preemption.js'
 import type { VolumeChoice } from './volumes/storage-cache.js'
 
 export type SchedulingDecision =
-  | BindDecision
-  | UnschedulableDecision
-  | FailedDecision
-  | ExtenderNodesRequest
-  | ExtenderVictimsRequest
+  BindDecision | UnschedulableDecision | FailedDecision | ExtenderNodesRequest | ExtenderVictimsRequest
 
 export interface BindDecision {
   readonly kind: 'bind'

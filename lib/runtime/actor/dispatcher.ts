@@ -148,7 +148,7 @@ export class Dispatcher implements RouterOwner {
   drain(budget: number = Number.POSITIVE_INFINITY): boolean {
     let turnsLeft = budget
     while (!this.#runQueue.isEmpty && turnsLeft > 0) {
-      for (let node = this.#runQueue.takeAll(); node !== undefined; ) {
+      for (let node = this.#runQueue.takeAll(); node !== undefined;) {
         const { entry } = node
         node = node.dequeue()
         turnsLeft -= this.#runSlice(entry)
@@ -164,7 +164,7 @@ export class Dispatcher implements RouterOwner {
   settle(budget: number = Number.POSITIVE_INFINITY): boolean {
     for (let round = 0; !this.#settleQueue.isEmpty; round++) {
       if (round === settleRoundsMax) return false
-      for (let node = this.#settleQueue.takeAll(); node !== undefined; ) {
+      for (let node = this.#settleQueue.takeAll(); node !== undefined;) {
         const { entry } = node
         node = node.dequeue()
         if (entry.isSuspended && !entry.hasExited) this.#settleQueue.enqueue(entry.settleQueueNode)

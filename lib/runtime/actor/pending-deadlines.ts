@@ -27,16 +27,7 @@ export interface FlowRun {
 }
 
 export type WaitKind =
-  | 'timer'
-  | 'sleep'
-  | 'delay'
-  | 'backOff'
-  | 'rateLimit'
-  | 'ask'
-  | 'open'
-  | 'next'
-  | 'credit'
-  | 'serve'
+  'timer' | 'sleep' | 'delay' | 'backOff' | 'rateLimit' | 'ask' | 'open' | 'next' | 'credit' | 'serve'
 
 export interface Wait extends HeapMember {
   readonly kind: WaitKind

@@ -53,7 +53,7 @@ export class FlowRunner {
   #runSteps(run: FlowRun, input: unknown): void {
     this.#owner.request = run.request
     run.wait = undefined
-    for (let next = input; ; ) {
+    for (let next = input; ;) {
       run.isRunning = true
       const { done, value } = run.flow.next(next)
       run.isRunning = false

@@ -217,7 +217,7 @@ export class World {
   }
 
   #runScheduledThreads(): void {
-    for (let thread = this.scheduledThreads.takeAll(); thread !== undefined; ) {
+    for (let thread = this.scheduledThreads.takeAll(); thread !== undefined;) {
       const following = unlink(thread)
       thread.isScheduled = false
       thread.runBatch()

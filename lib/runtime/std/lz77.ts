@@ -24,7 +24,7 @@ export function lzCompress(bytes: Uint8Array): Uint8Array {
   out.writeVarint(bytes.length)
   let literalStart = 0
   let misses = 0
-  for (let at = 0; at + matchMin <= bytes.length; ) {
+  for (let at = 0; at + matchMin <= bytes.length;) {
     const word = view.getInt32(at, true)
     const slot = (Math.imul(word, 0x9e3779b1) ^ Math.imul(view.getInt32(at + 4, true), 0x85ebca6b)) >>> 16
     const matchOffset = lastOffsets[slot] as number
@@ -59,7 +59,7 @@ export function lzDecompress(
   const totalLength = input.readVarint()
   const bytes = new Uint8Array(Math.min(totalLength, bytesMax))
   const end = bytes.length
-  for (let at = 0; at < end; ) {
+  for (let at = 0; at < end;) {
     const literals = input.readVarint()
     const start = input.skip(literals)
     copy(compressed, start, start + Math.min(literals, end - at), bytes, at)

@@ -2,7 +2,7 @@
 //
 // After glibc frees a block of up to 32 MiB, each of its arenas keeps up to twice that size for good (see
 // M_MMAP_THRESHOLD in mallopt(3)). A larger block does not have this effect, and its unused pages take no memory.
-// kabuki turns the behavior off where it can, but a foreground `kabuki up` cannot before Node 22.15.
+// kabuki turns the behavior off only in the processes that it launches itself.
 
 /**
  * Buffers up to this size are allocated normally, because loading a thread's code frees blocks of about this size

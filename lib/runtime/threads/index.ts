@@ -27,7 +27,6 @@ export {
   launchText,
   restoreCallerEnv,
   sustainedLoadOptions,
-  tuneForShortSimulations,
   tuneForSustainedLoad
 } from './process-launch-tuning.js'
 export { mainThread, Runtime, type ThreadStatus } from './runtime.js'

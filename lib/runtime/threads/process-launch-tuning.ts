@@ -63,15 +63,6 @@ export function tuneForSustainedLoad(): void {
 }
 
 /**
- * Each thread optimizes the same code again, so V8 should wait a little longer than it does by default on Node 20. If
- * it waits much longer, most of a run stays unoptimized. Later versions have a cheaper compiler.
- */
-export function tuneForShortSimulations(): void {
-  tuneForSustainedLoad()
-  if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-budget=200000')
-}
-
-/**
  * Returns a shell script that applies the same settings and then execs `node`, which must be quoted as one shell word.
  */
 export const launchText = (

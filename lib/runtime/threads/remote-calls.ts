@@ -33,7 +33,7 @@ export function createRemoteProxy<T extends object>(
   const notify =
     (method: string) =>
     async (...args: unknown[]): Promise<void> =>
-      port.postMessage({ notified: method, args } satisfies Notification)
+      port.postMessage({ notified: method, args } satisfies Notification, [])
   const notifiers = new Map<PropertyKey, unknown>(notifications.map(name => [name, notify(name)]))
   return new Proxy(wrap(nodeEndpoint(port)) as T, {
     get: (wrapped, name) => notifiers.get(name) ?? Reflect.get(wrapped, name)

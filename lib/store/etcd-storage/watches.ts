@@ -156,7 +156,7 @@ export class EtcdWatches {
     first: readonly Uint8Array[]
   ): Flow<Rejection | undefined> {
     const sink = ctx.stream()
-    for (let items = first; ; ) {
+    for (let items = first; ;) {
       for (const bytes of items) {
         const response = this.#connection.decode<EtcdWatchResponse>(this.#messageNames.response, bytes)
         if (response instanceof Rejection) return response

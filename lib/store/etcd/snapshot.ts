@@ -43,7 +43,7 @@ function* sendSnapshot(gateway: Gateway, call: GrpcCall, reader: { readonly isSt
       })
     )
   let { index } = fresh.value
-  for (let offset = 0, fileBytes = 1; offset < fileBytes; ) {
+  for (let offset = 0, fileBytes = 1; offset < fileBytes;) {
     while (reader.isStalled) yield* sleep('monotonic', stalledRetryMs)
     const chunk = yield* gateway.ask(call, 'read', 'snapshotPart', { index, offset })
     if (!chunk.ok) return fail(chunk.error)

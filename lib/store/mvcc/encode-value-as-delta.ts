@@ -46,7 +46,7 @@ export class DeltaBase {
     // The base offset minus the value offset at the last copy. It is tried first, because changed bytes usually have
     // the same length as those they replace.
     let shift = 0
-    for (let at = 0; at + wordBytes <= value.length; ) {
+    for (let at = 0; at + wordBytes <= value.length;) {
       let from = at + shift
       let length = this.#commonLength(from, view, at, value.length)
       if (length === 0) {

@@ -116,7 +116,7 @@ export function restore(chunks: readonly Uint8Array[], options: MvccOptions = {}
   const bytes = concatBytes(chunks)
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const restorer = new SnapshotRestorer(options)
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     assert(at + frameBytes <= bytes.length, 'a snapshot ends with its end')
     const start = at + frameBytes
     const end = start + view.getUint32(at, true)
@@ -209,7 +209,7 @@ function* chunksOfItems<T>(
   items: readonly T[],
   write: (writer: ByteWriter, item: T) => void
 ): Generator<Uint8Array, void, undefined> {
-  for (let at = 0; at < items.length; ) {
+  for (let at = 0; at < items.length;) {
     writer.byte(chunkKind)
     while (at < items.length && writer.length < chunkBytesMin) write(writer, items[at++] as T)
     yield finishChunk(writer)

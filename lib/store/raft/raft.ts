@@ -86,8 +86,7 @@ export type ProposalResult =
     }
 
 export type ReadIndexResult =
-  | { readonly accepted: true }
-  | { readonly accepted: false; readonly reason: 'no leader' | 'too many reads' }
+  { readonly accepted: true } | { readonly accepted: false; readonly reason: 'no leader' | 'too many reads' }
 
 const none: readonly never[] = []
 /**

@@ -229,7 +229,7 @@ export class RaftCore {
     for (const id of [this.id, ...this.peers]) this.progress.set(id, new Progress(id, this.log.lastIndex + 1))
     this.ownProgress.match = this.log.saved
     this.uncommittedBytes = 0
-    for (let index = this.log.commit + 1; index <= this.log.lastIndex; ) {
+    for (let index = this.log.commit + 1; index <= this.log.lastIndex;) {
       const page = this.log.slice(index, this.settings.appendBytesMax)
       for (const entry of page) this.uncommittedBytes += entry.data.length
       index += page.length

@@ -277,7 +277,7 @@ function isTornBody(bytes: Uint8Array, at: number, end: number): boolean {
 
 /** Whether any sector that overlaps `[start, end)` is all zeros, ignoring the bytes before `start`. */
 function hasLostSector(bytes: Uint8Array, start: number, end: number): boolean {
-  for (let from = start; from < end; ) {
+  for (let from = start; from < end;) {
     const to = (Math.floor(from / sectorBytes) + 1) * sectorBytes
     if (isZero(bytes, from, Math.min(to, bytes.length))) return true
     from = to

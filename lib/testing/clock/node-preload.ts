@@ -113,7 +113,7 @@ async function followClusterClock(path: string): Promise<void> {
   let queue: Promise<unknown> = Promise.resolve()
   return new Promise(resolve => {
     cluster.on('error', () => undefined).on('close', () => resolve(moveClock(0, 0)))
-    cluster.on('data', bytes => {
+    cluster.on('data', (bytes: Buffer) => {
       for (
         received = Buffer.concat([received, bytes]);
         received.length >= commandBytes;

@@ -164,9 +164,9 @@ function findShortestPrefix(history: StoreHistory, stillViolates: (history: Stor
 export function minimizeSubset<V>(all: readonly V[], predicate: (subset: readonly V[]) => boolean): V[] {
   let retained = [...all]
   if (retained.length > 0 && predicate([])) return []
-  for (let size = Math.ceil(retained.length / 2); retained.length > 1; ) {
+  for (let size = Math.ceil(retained.length / 2); retained.length > 1;) {
     let shrunk = false
-    for (let start = 0; start < retained.length; ) {
+    for (let start = 0; start < retained.length;) {
       const rest = [...retained.slice(0, start), ...retained.slice(start + size)]
       if (rest.length < retained.length && rest.length > 0 && predicate(rest)) {
         retained = rest

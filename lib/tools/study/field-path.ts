@@ -23,7 +23,7 @@ export const overlap = (a: FieldKeys, b: FieldKeys): boolean =>
 export function setField(root: object, path: string, value: unknown, mayAdd: boolean): FieldKeys | string {
   const keys: string[] = []
   let parent: unknown = root
-  for (let rest = path; ; ) {
+  for (let rest = path; ;) {
     const known = path.slice(0, path.length - rest.length).replace(/\.$/, '') || 'it'
     const step = Array.isArray(parent) ? findIndex(parent, rest) : findKey(parent, rest, mayAdd)
     if (step === undefined) return `${known} has no ${/^\[.*?\]|^[^.[]*/.exec(rest)?.[0] || 'such field'}`

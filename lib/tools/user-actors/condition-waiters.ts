@@ -57,7 +57,7 @@ export class ConditionWaiters {
     if (!this.#isDue) return
     this.#isDue = false
     this.#isResuming = true
-    for (let resumes = 0, before = -1; resumes > before; ) {
+    for (let resumes = 0, before = -1; resumes > before;) {
       before = resumes
       for (const [waiter, timeout] of this.#waiters) {
         if (!waiter.isMet()) continue

@@ -276,7 +276,7 @@ class Incarnation implements ContextHost {
   /** Runs a flow that is waiting on a step of the runtime, until it ends or waits for a condition. */
   *#runRemainingSteps(flow: Flow<unknown>, first: FlowStep, onEnd: FlowEndCallback): Flow<void> {
     const { origin } = this
-    for (let step: FlowStep | undefined = first; step !== undefined; ) {
+    for (let step: FlowStep | undefined = first; step !== undefined;) {
       const input: unknown = yield step
       step = this.#runTurn(origin, (): FlowStep | undefined => {
         const next = this.#advance(flow, this.#copy(input, 'was answered'))
@@ -292,7 +292,7 @@ class Incarnation implements ContextHost {
 
   /** Runs the flow until it ends or yields a step that has to wait. */
   #advance(flow: Flow<unknown>, input: unknown): IteratorResult<FlowStep | UntilStep, unknown> {
-    for (let next = flow.next(input); ; ) {
+    for (let next = flow.next(input); ;) {
       if (next.done === true) return next
       const step: any = next.value
       if (step?.step === 'invoke') next = flow.next(this.#ctx.recordInvocation(step.operation, step.request))

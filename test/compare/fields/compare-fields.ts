@@ -66,7 +66,7 @@ class TrialRunner {
       { creation: { value: 'valid', isApplied: false } },
       { creation: { value: 'bare', isApplied: false } }
     ]
-    for (let trial = fullTrial; trial.steps.length > 0; ) {
+    for (let trial = fullTrial; trial.steps.length > 0;) {
       const outcome = await runTrial(this.#servers, trial)
       this.writes += outcome.requests.length
       if (outcome.acceptedValid) this.accepted.add(trial.field.declaration)

@@ -12,7 +12,7 @@ export async function shrink(original: Trial, fails: (trial: Trial) => Promise<b
   }
   // The last step stays, since it is the one that fails.
   for (let size = trial.steps.length - 1; size >= 1; size >>= 1) {
-    for (let at = 0; at + size < trial.steps.length; ) {
+    for (let at = 0; at + size < trial.steps.length;) {
       if (!(await attempt({ steps: [...trial.steps.slice(0, at), ...trial.steps.slice(at + size)] }))) at += size
     }
   }

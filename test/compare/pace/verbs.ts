@@ -46,7 +46,7 @@ async function drain(subject: Subject): Promise<Timed> {
   }
   const act = async () => {
     await probe.request('PATCH', node, { spec: { unschedulable: true } })
-    for (let pods = subject.pods(); pods.length > 0; ) {
+    for (let pods = subject.pods(); pods.length > 0;) {
       const rejected = []
       for (const pod of pods) if ((await evict(pod)) === 429) rejected.push(pod)
       if (rejected.length > 0) await probe.plane.sleep(evictionRetryS)

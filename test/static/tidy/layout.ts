@@ -302,7 +302,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('io', 'network namespace/node'),
       ...of('containers', 'registry registry/node image-store')
     ],
-    packages: ['fzstd', 'tar-stream'],
+    packages: ['tar-stream'],
     node: true
   },
   'lib/containers/shell': { imports: ports, types: ['lib/kubernetes/kubelet'] },
@@ -969,7 +969,7 @@ export interface BannedWord {
 
 /**
  * The identifiers that pure code must not use. An entry can be a member access, such as `Math.random`. The compiler
- * already rejects globals outside ES2023, such as `process`, `fetch` and `require`, because pure folders are compiled
+ * already rejects globals outside ES2026, such as `process`, `fetch` and `require`, because pure folders are compiled
  * with `types: []`.
  */
 export const banned: readonly BannedWord[] = [

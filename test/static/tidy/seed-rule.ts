@@ -1,4 +1,5 @@
 // Finds tests that draw random values without a seed. Such a test fails by chance, and its failure cannot be repeated.
+// It also finds properties that are not awaited, because such a test can end before its property has failed.
 
 import type { Source } from './rules.js'
 import type { Token } from './tokens.js'
@@ -19,8 +20,11 @@ export function checkSeeds(sources: readonly Source[]): string[] {
         problems.push(
           `${path}:${line} configures fast-check for every file in the process: pass the options to each call`
         )
-      if (owner === 'fc' && fastCheckRunners.includes(text) && !hasSeedOption(code.slice(at + 1)))
+      if (owner !== 'fc' || !fastCheckRunners.includes(text)) continue
+      if (!hasSeedOption(code.slice(at + 1)))
         problems.push(`${path}:${line} calls fc.${text} without a seed: pass { seed: 1 }`)
+      if (code[at - 3]?.text !== 'await' && code[at - 4]?.text !== 'resolves')
+        problems.push(`${path}:${line} does not wait for fc.${text}: await it`)
     }
   }
   return problems

@@ -22,9 +22,7 @@ const killDelayS = 30
 /** A process that a test leaves behind can keep the output open. */
 const outputDelayMs = 10_000
 
-const laterOptimization = process.version.startsWith('v20.')
-  ? '--interrupt-budget=1000000'
-  : '--invocation-count-for-turbofan=20000'
+const laterOptimization = '--invocation-count-for-turbofan=20000'
 /**
  * Most tests of a suite end before optimized code pays for its compilation. These options save a quarter of their CPU
  * time.

@@ -36,14 +36,13 @@ export class FuseConnection {
       '_handle'
     ).constructor
     const handle = new Pipe(0)
-    if (handle.open(this.#device) !== 0)
-      throw new Error(`Node ${process.version} cannot poll /dev/fuse: use Node 20 to 26`)
+    if (handle.open(this.#device) !== 0) throw new Error(`Node ${process.version} cannot poll /dev/fuse: use Node 26`)
     const buffer = Buffer.alloc(transferBytesMax + pageBytes)
     const callback = (): boolean => {
       onRequest(new FuseRequest(buffer))
       return true
     }
-    const options = { handle, readable: true, writable: false, onread: { buffer, callback } }
+    const options: object = { handle, readable: true, writable: false, onread: { buffer, callback } }
     new net.Socket(options).on('error', onEnd).on('end', onEnd).resume()
   }
 

@@ -90,7 +90,7 @@ export class VolumeIndex {
     const line = encodeChange(change)
     withOpenFile(this.#file, O_WRONLY, descriptor => {
       const write = (bytes: Uint8Array, offset: number): void => {
-        for (let done = 0; done < bytes.length; )
+        for (let done = 0; done < bytes.length;)
           done += fs.writeSync(descriptor, bytes, done, bytes.length - done, this.#end + offset + done)
       }
       this.#isSynced = false

@@ -54,7 +54,7 @@ export function parseConfiguration(text: string, file: string): readonly Directi
 function tokenize(text: string, file: string): Token[] {
   const tokens: Token[] = []
   let line = 1
-  for (let i = 0; i < text.length; ) {
+  for (let i = 0; i < text.length;) {
     const char = text[i] as string
     if (char === '\n') line++
     if (/\s/.test(char)) i++

@@ -71,7 +71,7 @@ export class Repository {
           for await (const chunk of response.body) {
             if (done + chunk.length > size)
               throw new Error(`unexpected commit size of ${digest}: expected ${size}: failed precondition`)
-            for (let at = 0; at < chunk.length; )
+            for (let at = 0; at < chunk.length;)
               at += (await handle.write(chunk, at, chunk.length - at, done + at)).bytesWritten
             hash.add(chunk)
             done += chunk.length

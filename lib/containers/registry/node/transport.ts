@@ -1,7 +1,6 @@
 // Sends the HTTP requests of one pull over reusable connections, with optional TLS and an optional proxy.
 //
-// It uses `node:http` because `fetch` cannot use a connection that another process opened, and has no proxy support in
-// Node 20.
+// It uses `node:http` because `fetch` cannot use a connection that another process opened.
 
 import { once } from 'node:events'
 import { Agent, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http'

@@ -11,7 +11,7 @@ const fileBytesMax = 4 << 20
 /** Resolves `name` to an absolute path within the image. The result contains no symlinks and need not exist. */
 export function resolveInImage(root: string, name: string): string {
   const [resolved, remaining] = [[] as string[], name.split('/')]
-  for (let links = 0; remaining.length > 0; ) {
+  for (let links = 0; remaining.length > 0;) {
     const segment = remaining.shift() as string
     if (segment === '..') resolved.pop()
     if (segment === '' || segment === '.' || segment === '..') continue

@@ -246,7 +246,7 @@ async function openForSocket(file: string, flags: number): Promise<number> {
   const properties: readonly { releaseFD?(): void }[] = Reflect.ownKeys(handle).map(key => Reflect.get(handle, key))
   const native = properties.find(property => typeof property?.releaseFD === 'function')
   if (native?.releaseFD === undefined)
-    throw new Error(`real containers do not work with Node ${process.version}: use Node 20 to 26`)
+    throw new Error(`real containers do not work with Node ${process.version}: use Node 26`)
   native.releaseFD()
   return fd
 }

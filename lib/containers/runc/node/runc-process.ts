@@ -52,7 +52,7 @@ export class RuncProcess {
     const runc = await node.start(argvOf(node, command), command.folder)
     let hasExited = false
     const exited = runc.exited.then(() => (hasExited = true))
-    for (const startedMs = performance.now(); ; ) {
+    for (const startedMs = performance.now(); ;) {
       const pid = Number(read('pid'))
       if (pid > 0) return new RuncProcess(node, runc, pid, command.terminal && Number(read('runc-pid')))
       if (hasExited) break

@@ -2,7 +2,7 @@
 // load.
 
 import { availableParallelism } from 'node:os'
-import { tuneForShortSimulations } from '../../../runtime/threads/index.js'
+import { tuneForSustainedLoad } from '../../../runtime/threads/index.js'
 import { SeedPool } from '../../../runtime/threads/seed-pool.js'
 import { type JudgedReport, judgeExperiment, rejectedReport } from '../../../tools/chaos/experiment/index.js'
 import type { RunListener, ScenarioHost, ScenarioTask, SurveyTask } from '../../../tools/chaos/runner/index.js'
@@ -18,7 +18,7 @@ export class SimulatorHost implements ScenarioHost {
   #stopped: Promise<void> | undefined
 
   constructor(signal: AbortSignal, jobs = Math.min(jobsDefaultMax, availableParallelism())) {
-    tuneForShortSimulations()
+    tuneForSustainedLoad()
     this.#pool = new SeedPool({ threads: jobs, worker: seedPoolUrl })
     this.#signal = signal
     signal.addEventListener('abort', () => void this.stop())

@@ -45,7 +45,7 @@ const ticksPerReport = 100
 async function judge(request: ToExperiment): Promise<void> {
   const experiment = readExperiment(request)
   const { file, seed = seedDefault } = experiment
-  for (const simulation = simulateExperiment(experiment, { cast: await loadClusterActors(), seed }); ; ) {
+  for (const simulation = simulateExperiment(experiment, { cast: await loadClusterActors(), seed }); ;) {
     let next = simulation.next()
     for (let ticks = 1; ticks < ticksPerReport && next.done !== true; ticks++) next = simulation.next()
     const { checks } = next.value

@@ -22,7 +22,7 @@ const decoder = new TextDecoder()
 /** Returns 0 if the backup has no objects. */
 export function latestWriteMsOf(mvcc: SnapshotContent['mvcc']): number {
   let latestMs = 0
-  for (let from = firstKey; ; ) {
+  for (let from = firstKey; ;) {
     const page = mvcc.range({ key: from, end: endKey, limit: pageKeys })
     if ('type' in page) throw new Error(page.message)
     for (const { key, value } of page.kvs) latestMs = Math.max(latestMs, ...writeTimesMsOf(key, value))

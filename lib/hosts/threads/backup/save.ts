@@ -81,7 +81,7 @@ async function saveRunning(descriptor: number, { ask, onProgress }: SaveOptions)
   const reader = new SnapshotReader()
   let { index } = fresh
   let reportedBytes = 0
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const chunk = await ask<SnapshotChunkReply>('snapshotPart', { member: fresh.member, index, offset })
     index = chunk.index
     const bytes = Buffer.from(chunk.base64, 'base64')

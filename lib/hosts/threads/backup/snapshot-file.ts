@@ -29,7 +29,7 @@ export function* readFileChunks(file: string): Generator<Uint8Array> {
     const size = fs.fstatSync(descriptor).size
     const end = size % paddedTo === sha256Bytes ? size - sha256Bytes : size
     const hash = createHash('sha256')
-    for (let offset = 0; offset < end; ) {
+    for (let offset = 0; offset < end;) {
       const bytes = new Uint8Array(Math.min(backupChunkBytes, end - offset))
       const read = fs.readSync(descriptor, bytes, 0, bytes.length, offset)
       if (read === 0) throw new Error(`${file} became shorter while it was read`)

@@ -39,7 +39,7 @@ export async function advanceClockInSteps(
   onProgress: (doneMs: number) => boolean = () => true
 ): Promise<AdvanceResult> {
   let skippedMs = 0
-  for (let params: ClockParams = { advanceMs }; ; ) {
+  for (let params: ClockParams = { advanceMs }; ;) {
     const response = (await callCluster({ ...params, forMs: callMs })) as AdvanceResponse
     const { clusterTime, timeScale, plan, remainingMs } = response
     skippedMs += response.skippedMs

@@ -236,7 +236,7 @@ export class ClockFollowers {
    * clock of an unpaused program lags behind the cluster's.
    */
   async #untilIdle(shouldStop: () => boolean, purpose: Purpose): Promise<boolean> {
-    for (const startedMs = performance.now(); ; ) {
+    for (const startedMs = performance.now(); ;) {
       const busy = await this.#findBusy(purpose)
       const waitedMs = performance.now() - startedMs
       const isBehind = this.#unpaused.some(({ behindMs }) => behindMs > 0)

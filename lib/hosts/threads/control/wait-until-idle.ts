@@ -249,7 +249,7 @@ class Settler {
   async #waitForPauseInTurns(): Promise<void> {
     const { where } = this.#cluster.runtime
     const untilMs = performance.now() + idlePollMsMax
-    for (let before: number | undefined; before !== where.turns && performance.now() < untilMs; ) {
+    for (let before: number | undefined; before !== where.turns && performance.now() < untilMs;) {
       before = where.turns
       await sleep(Math.min(pollMsMax, pollMs + (performance.now() - this.#lastIdleMs) / 10))
     }

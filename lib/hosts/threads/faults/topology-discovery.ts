@@ -125,7 +125,7 @@ export class TopologyDiscovery {
     // A new thread is registered before its actor runs. Wait for the actor, because a trace would miss a pause between
     // the two.
     const hasStarted = (): boolean => (address === dnsActor ? runtime.facts : runtime.where).of(address) !== undefined
-    for (const untilMs = performance.now() + startTimeoutMs; !hasStarted() && performance.now() < untilMs; )
+    for (const untilMs = performance.now() + startTimeoutMs; !hasStarted() && performance.now() < untilMs;)
       await sleep(pollIntervalMs)
     await runtime.where.of(address)?.report() // A controller's new thread replies only after it has loaded.
   }

@@ -61,10 +61,10 @@ function sendTcpSocket({ id, address, port, client }: SocketRequest): void {
   const localAddress = client && clientAddresses?.lend(client)
   // The socket is paused so that any data that the server sends first stays in the kernel until the outer process reads
   // it.
-  const socket = new net.Socket().pause()
+  const socket = new net.Socket({ noDelay: true }).pause()
   socket.on('error', () => void send({ type: 'socket', id }))
   socket.connect(
-    { host: address, port, noDelay: true, ...(localAddress && { localAddress }) },
+    { host: address, port, ...(localAddress && { localAddress }) },
     () => void send({ type: 'socket', id }, socket).then(() => socket.destroy())
   )
 }

@@ -42,7 +42,7 @@ const stdoutRetriesMax = 100 // Each retry waits 1 ms. Retries are limited becau
 /** Writes in a loop, because a full pipe accepts only part of the data or fails with EAGAIN. */
 function writeToStdout(text: string): void {
   const bytes = Buffer.from(text)
-  for (let offset = 0, waits = 0; offset < bytes.length; ) {
+  for (let offset = 0, waits = 0; offset < bytes.length;) {
     try {
       offset += fs.writeSync(standardOutput, bytes, offset)
     } catch (error) {

@@ -20,8 +20,7 @@ export interface ControlRequest {
   readonly params: unknown
 }
 export type ControlReply =
-  | { readonly result: unknown }
-  | { readonly error: string; readonly code?: TimeoutCode | undefined }
+  { readonly result: unknown } | { readonly error: string; readonly code?: TimeoutCode | undefined }
 
 const requestBytesMax = 1 << 20
 const connectionsMax = 640 // Each pending call of a probe holds a connection.

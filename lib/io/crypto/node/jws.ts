@@ -5,10 +5,10 @@ import {
   createHash,
   createPrivateKey,
   createPublicKey,
-  type JsonWebKey,
   type KeyObject,
   sign,
-  verify
+  verify,
+  type webcrypto
 } from 'node:crypto'
 import { getOwn } from '../../../runtime/std/index.js'
 import type { JwkVerifyRequest, PublicKey } from '../index.js'
@@ -60,7 +60,7 @@ export function isSignedBy({ jwk, algorithm, text, signature }: JwkVerifyRequest
   const [, family, bits = ''] = /^(ES|RS|PS)(256|384|512)$/.exec(algorithm) ?? []
   if (family === undefined || (jwk.alg !== undefined && jwk.alg !== algorithm)) return false
   try {
-    const key = createPublicKey({ key: jwk as JsonWebKey, format: 'jwk' })
+    const key = createPublicKey({ key: jwk as webcrypto.JsonWebKey, format: 'jwk' })
     if (!isKeyForAlgorithm(key, family, bits)) return false
     const options =
       family === 'ES'

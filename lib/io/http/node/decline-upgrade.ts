@@ -1,38 +1,12 @@
 // Lets an HTTP/1.1 server decline a request's `Upgrade` header and serve the request normally (RFC 9110, 7.8).
-//
-// A Node server with an upgrade listener passes every such connection to that listener, with the body unread. Node 20
-// has no option to decide per request, but its parser follows the request's `upgrade` property, so we override that.
 
-import { IncomingMessage, ServerResponse } from 'node:http'
+import { type IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
-let requestClass: typeof IncomingMessage | undefined
-
-/**
- * Returns the class for a server's `IncomingMessage` option. It is created lazily, so a thread without a server does
- * not load `node:http`.
- */
-export function upgradeAwareRequestClass(): typeof IncomingMessage {
-  requestClass ??= class OfferingRequest extends IncomingMessage {
-    /**
-     * This field is only declared, because Node's constructor sets it before this class's fields would be initialized.
-     */
-    declare isOffered: boolean
-
-    get upgrade(): boolean {
-      return (
-        this.isOffered &&
-        (this.method === 'CONNECT' || (isUpgradeAllowed(this.headers) && hasNoPendingResponse(this.socket)))
-      )
-    }
-
-    set upgrade(isOffered: boolean | null) {
-      this.isOffered = isOffered === true
-    }
-  }
-  return requestClass
-}
+/** The `shouldUpgradeCallback` of a server. */
+export const shouldUpgrade = ({ headers, socket }: IncomingMessage): boolean =>
+  isUpgradeAllowed(headers) && hasNoPendingResponse(socket)
 
 /**
  * HTTP/2 is negotiated through TLS (RFC 9113, 3.1). A relayed `h2c` upgrade would let later requests bypass the

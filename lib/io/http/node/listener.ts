@@ -17,7 +17,7 @@ import {
 } from '../../network/index.js'
 import type { HttpListenOptions, HttpRequest } from '../index.js'
 import { ConnectionLimiter, clientKeyOf } from './connection-limiter.js'
-import { upgradeAwareRequestClass } from './decline-upgrade.js'
+import { shouldUpgrade } from './decline-upgrade.js'
 import { type BodyBudget, type Exchange, type ExchangeEvents, Http1Exchange, headBytesMax } from './exchange.js'
 import { isIssuedBy } from './find-issuing-ca.js'
 import { Http2Connection } from './http2/connection.js'
@@ -100,9 +100,7 @@ export class HttpListener {
     this.#options = options
     this.#events = events
     this.server =
-      options.tls === undefined
-        ? createServer({ IncomingMessage: upgradeAwareRequestClass() })
-        : secureServer(options.tls)
+      options.tls === undefined ? createServer({ shouldUpgradeCallback: shouldUpgrade }) : secureServer(options.tls)
     this.#sockets = trackConnections(this.server)
     const { nameOf, isRemote } = events
     this.#limiter = options.awaitsProof && isRemote && new ConnectionLimiter(this.server, nameOf, isRemote)
@@ -331,7 +329,7 @@ function requestOf(
 
 function secureServer(tls: NonNullable<HttpListenOptions['tls']>): SecureServer {
   const server = createSecureServer({
-    IncomingMessage: upgradeAwareRequestClass(),
+    shouldUpgradeCallback: shouldUpgrade,
     ALPNProtocols: ['h2', 'http/1.1'],
     handshakeTimeout: handshakeTimeoutMs,
     ...contextOf(tls),

@@ -93,7 +93,7 @@ export class AvailabilityController {
   }
 
   *#probeLoop(remote: RemoteApiService): Flow<void> {
-    for (let waitMs = firstRetryMs; ; ) {
+    for (let waitMs = firstRetryMs; ;) {
       const failure = checkBackingService(this.#aggregation, remote)
       const result = failure === undefined ? yield* this.#probe(remote) : undefined
       const probeError = typeof result === 'string' ? result : undefined

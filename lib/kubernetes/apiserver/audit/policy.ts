@@ -44,8 +44,7 @@ export interface AuditPolicy {
 }
 
 export type ParsedAuditPolicy =
-  | { readonly ok: true; readonly policy: AuditPolicy }
-  | { readonly ok: false; readonly faults: readonly string[] }
+  { readonly ok: true; readonly policy: AuditPolicy } | { readonly ok: false; readonly faults: readonly string[] }
 
 // The functions below parse the policy.
 

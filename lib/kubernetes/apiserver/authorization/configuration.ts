@@ -22,8 +22,7 @@ export type BuiltInAuthorizer = (typeof builtIn)[number]
 
 /** `file` is the path of the webhook's kubeconfig. */
 export type ConfiguredAuthorizer =
-  | { readonly type: BuiltInAuthorizer }
-  | (AuthorizationWebhook & { readonly file: string })
+  { readonly type: BuiltInAuthorizer } | (AuthorizationWebhook & { readonly file: string })
 
 export type ParsedAuthorizationConfig =
   | { readonly ok: true; readonly authorizers: readonly ConfiguredAuthorizer[] }

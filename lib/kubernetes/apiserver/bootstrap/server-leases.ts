@@ -58,7 +58,7 @@ export class ServerLeases {
   /** Call this after a first `renew`. */
   *renewPeriodically(): Flow<void> {
     const { ctx } = this.#storage
-    for (let startMs = ctx.nowMs; ; ) {
+    for (let startMs = ctx.nowMs; ;) {
       const dueMs = Math.max(ctx.nowMs, startMs + renewEveryMs)
       yield* sleep('monotonic', dueMs - ctx.nowMs)
       startMs = ctx.nowMs

@@ -69,8 +69,7 @@ export interface RemoteRequest {
 }
 
 export type RemoteCallResult =
-  | { readonly ok: true; readonly response: FetchResponse }
-  | { readonly ok: false; readonly errorMessage: string }
+  { readonly ok: true; readonly response: FetchResponse } | { readonly ok: false; readonly errorMessage: string }
 
 /** The server name in the certificate that all of kabuki's kubelets share. */
 export const kubeletServerName = 'kubelet'

@@ -210,7 +210,7 @@ export class StoreClient {
     timeoutMs: number,
     onPage: (page: readonly StoreKeyValue[]) => void
   ): Flow<'done' | 'compacted' | 'failed'> {
-    for (let { key } = range; ; ) {
+    for (let { key } = range; ;) {
       const page = yield* this.rawRange(
         { key, end: range.end, revision, limit: pageKeys, packed: true },
         this.#ctx.nowMs + timeoutMs

@@ -55,7 +55,7 @@ export function* removeCollection(registry: Registry, call: ResourceCall): Flow<
   }
   // Do not batch if a fault rule with `changes` matches the request, because such a rule counts commits one at a time.
   const canBatch = call.isInternal && call.commitHooks === undefined
-  for (let at = 0; at < page.entries.length; ) {
+  for (let at = 0; at < page.entries.length;) {
     const batch = page.entries.slice(at, at + (canBatch && at >= deleteBatchSize ? deleteBatchSize : 1))
     for (const failure of yield* registry.joins.all(batch.map(removeEntry)))
       if (failure !== undefined) throw failure.error

@@ -191,7 +191,7 @@ function* catchUpAndJoin(
   const { cache } = registry
   const catchUpGroup = new WatcherGroup('', call.cacher, selection, serializer, watcherOf(call))
   let unpaidWork = call.work
-  for (let position = from; ; ) {
+  for (let position = from; ;) {
     if (!registry.catalogue.has(call.resource)) return undefined // The resource was removed in the meantime.
     const events = call.cacher.eventsSince(position)
     if (events === undefined) throw errors.tooOldForCache(String(position), String(call.cacher.historyStartRevision))

@@ -87,15 +87,7 @@ export interface Binding extends SyntaxNode {
 }
 
 export type Expression =
-  | Literal
-  | Identifier
-  | Select
-  | Call
-  | ListLiteral
-  | MapLiteral
-  | MessageLiteral
-  | Comprehension
-  | Binding
+  Literal | Identifier | Select | Call | ListLiteral | MapLiteral | MessageLiteral | Comprehension | Binding
 
 /**
  * The name of a comprehension's accumulator variable. It is not a valid identifier, so user code cannot refer to it.

@@ -22,7 +22,7 @@ export function nextRunMs(
 ): number | undefined {
   if ('everyMs' in schedule) return Math.floor(afterMs / 1000) * 1000 + schedule.everyMs
   let ms = (Math.floor(afterMs / minuteMs) + 1) * minuteMs
-  for (const endMs = ms + searchYearsMax * 366 * dayMs; ms < endMs; ) {
+  for (const endMs = ms + searchYearsMax * 366 * dayMs; ms < endMs;) {
     const localMs = ms + (zoneOffsetMinutes(zone, ms) ?? 0) * minuteMs
     if (!matchesDay(schedule, localMs)) ms = nextMidnightMs(ms, localMs, zone)
     else if (!schedule.hours.has(Math.floor(localMs / hourMs) % 24)) ms += hourMs - (localMs % hourMs)

@@ -128,7 +128,7 @@ class NodeLifecycleController {
   // frequent renewals cause no extra work.
   *#monitorNodeHealth(): Flow<void> {
     const { ctx, options } = this.#scope
-    for (let { nowMs, clusterMs } = ctx; ; ) {
+    for (let { nowMs, clusterMs } = ctx; ;) {
       this.#nextCheckMs = ctx.clusterMs + options.nodeMonitorPeriodMs
       const asleepAtMs = ctx.nowMs
       yield { step: 'sleep', clock: 'cluster', delayMs: options.nodeMonitorPeriodMs }

@@ -31,12 +31,7 @@ export interface ParamRef {
 }
 
 type SharedKeys =
-  | 'allowUnconditionalUpdate'
-  | 'defaults'
-  | 'generationChanged'
-  | 'columns'
-  | 'cells'
-  | keyof typeof staticNameChecks
+  'allowUnconditionalUpdate' | 'defaults' | 'generationChanged' | 'columns' | 'cells' | keyof typeof staticNameChecks
 
 export const policyBindingDefinition: Required<
   Pick<KindDefinition<ApiObject & { spec: PolicyBindingSpec }>, SharedKeys>

@@ -34,12 +34,7 @@ export interface PolicySpec {
 
 type Policy = ApiObject & { spec: PolicySpec }
 type SharedKeys =
-  | 'allowUnconditionalUpdate'
-  | 'defaults'
-  | 'generationChanged'
-  | 'columns'
-  | 'cells'
-  | keyof typeof staticNameChecks
+  'allowUnconditionalUpdate' | 'defaults' | 'generationChanged' | 'columns' | 'cells' | keyof typeof staticNameChecks
 
 /** `countColumn` is the table column that shows the number of validations or mutations. */
 export function policyDefinition<T extends Policy>(

@@ -4,8 +4,7 @@
 type Interval = readonly [first: number, last: number]
 
 export type ParsedIndexes =
-  | { readonly ok: true; readonly count: number }
-  | { readonly ok: false; readonly error: string }
+  { readonly ok: true; readonly count: number } | { readonly ok: false; readonly error: string }
 
 const failure = (error: string): { readonly ok: false; readonly error: string } => ({ ok: false, error })
 

@@ -25,8 +25,7 @@ interface Candidate {
 type Deficits = ReadonlyMap<string, number>
 
 export type PreemptionResult =
-  | { readonly ok: true; readonly pods: readonly Pod[] }
-  | { readonly ok: false; readonly message: string }
+  { readonly ok: true; readonly pods: readonly Pod[] } | { readonly ok: false; readonly message: string }
 
 export function selectPodsToPreempt(
   critical: Pod,

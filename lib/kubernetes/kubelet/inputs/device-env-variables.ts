@@ -8,8 +8,7 @@ import type { Container, Pod, ResourceClaim } from '../../kinds/index.js'
 import type { PodHost } from '../pod-worker-dependencies.js'
 
 type DeviceEnvResult =
-  | { readonly ok: true; readonly env: Record<string, string> }
-  | { readonly ok: false; readonly message: string }
+  { readonly ok: true; readonly env: Record<string, string> } | { readonly ok: false; readonly message: string }
 
 export function* fetchDeviceEnv(host: PodHost, pod: Pod, container: Container): Flow<DeviceEnvResult> {
   const env = host.devicePlugins === undefined ? {} : yield* host.devicePlugins.environment(pod, container)

@@ -107,7 +107,7 @@ export class SchedulingLoop {
       this.#core.observe(this.#holds)
     }
     const nowMs = this.#ctx.clusterMs
-    for (let cost = 0; cost < costPerTurnMax; ) {
+    for (let cost = 0; cost < costPerTurnMax;) {
       // No timer is needed in this case, because the next reply or the end of the work wakes the actor.
       if (this.#isWorking || this.#writes.isFull || this.#extenderQueue.isFull) return
       this.observer?.searching()

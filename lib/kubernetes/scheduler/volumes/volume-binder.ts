@@ -55,7 +55,7 @@ function* waitUntilBound(
   const provisionedKeys = new Set(provision.map(claimKeyOf))
   // The claims that were seen with the selected-node annotation. If it is removed later, provisioning has failed.
   const seenWithNode = new Set<string>()
-  for (const untilMs = nowMs() + bindTimeoutMs; nowMs() < untilMs; ) {
+  for (const untilMs = nowMs() + bindTimeoutMs; nowMs() < untilMs;) {
     let unboundCount = 0
     for (const claim of claims) {
       const key = claimKeyOf(claim)

@@ -7,8 +7,7 @@ import { leaderSubjects } from './leaders.js'
 import { type ObjectName, parseObjectName } from './names.js'
 
 export type SubjectResult =
-  | { readonly ok: true; readonly object: string }
-  | { readonly ok: false; readonly error: string }
+  { readonly ok: true; readonly object: string } | { readonly ok: false; readonly error: string }
 
 const crdKind = 'CustomResourceDefinition.apiextensions.k8s.io'
 const suggestionsMax = 3

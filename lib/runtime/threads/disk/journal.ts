@@ -333,7 +333,7 @@ export class Journal {
   }
 
   #zero(from: number, to: number): void {
-    for (let at = from; at < to; )
+    for (let at = from; at < to;)
       at += fs.writeSync(this.#descriptor, zeros, 0, Math.min(preallocateBytes, to - at), at)
   }
 

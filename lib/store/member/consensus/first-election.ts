@@ -75,7 +75,7 @@ export class FirstElection {
   *#shortenFirstTimeout(ctx: ReadonlyContext): Flow<void> {
     const { config, raft, ticker } = this.#deps
     const untilMs = ctx.nowMs + peerSearchMs
-    for (let peerCount = 0; peerCount < peersToSkipTicks; ) {
+    for (let peerCount = 0; peerCount < peersToSkipTicks;) {
       yield* sleep('monotonic', peerSearchIntervalMs)
       if (raft.leader !== null || ctx.nowMs > untilMs) return
       const started = yield* this.#findStartedVoters(ctx)

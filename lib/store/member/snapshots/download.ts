@@ -41,7 +41,7 @@ export function* downloadSnapshot(
   const openFailure = yield* file.open()
   if (openFailure !== undefined) return fail('not written', openFailure.detail)
   let chunk = first
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const error =
       chunk.fileBytes === fileBytes ? reader.add(chunk.bytes) : ({ reason: 'the file has changed its length' } as const)
     if (error !== undefined) {

@@ -93,7 +93,7 @@ export function* loadSnapshot(
   onProgress?: (bytes: number) => void
 ): Flow<Outcome<SnapshotContent | SnapshotError>> {
   const reader = new SnapshotReader()
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const read = yield* ask(ctx.port(disk), diskTimeoutMs, 'readPart', { name, offset, length: fileChunkBytes })
     if (!read.ok) return read
     if (read.value === null) return { ok: true, value: noSuchFile }

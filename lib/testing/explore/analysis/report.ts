@@ -72,15 +72,7 @@ export interface ReportedFields {
 }
 
 type CopiedField =
-  | 'step'
-  | 'harm'
-  | 'why'
-  | 'change'
-  | 'manifests'
-  | 'withFault'
-  | 'withoutFault'
-  | 'isMendedByRestart'
-  | 'otherPlans'
+  'step' | 'harm' | 'why' | 'change' | 'manifests' | 'withFault' | 'withoutFault' | 'isMendedByRestart' | 'otherPlans'
 
 export interface ReportedFinding extends CommonFinding, Pick<Finding, CopiedField> {
   readonly oracle: string

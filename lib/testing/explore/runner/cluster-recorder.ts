@@ -131,7 +131,7 @@ export class ClusterRecorder {
 
   async #pullChanges(): Promise<void> {
     const polledMs = this.nowMs
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       const reply = await fetchChanges(this.#cluster, this.revision)
       const all = changesOf({ ...reply, changes: reply.changes.filter(({ key }) => !backgroundKeyPattern.test(key)) })
       const changes = this.#withoutProgramObjects(all)

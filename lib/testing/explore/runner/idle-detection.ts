@@ -58,7 +58,7 @@ export async function waitUntilQuiet(state: RunState, wait: IdleWaitOptions): Pr
   let quietSinceMs: number | undefined
   // The cluster stays settled while there are no requests or changes, so we only check it again just before the wait
   // ends.
-  for (let isKnownQuiet = false; ; ) {
+  for (let isKnownQuiet = false; ;) {
     const polledMs = recorder.nowMs
     const isChecked: boolean = !isKnownQuiet
     const isSettled: boolean = isKnownQuiet || (await checkSettled(state))

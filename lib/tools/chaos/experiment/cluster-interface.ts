@@ -184,7 +184,7 @@ export function* awaitResult<V>(pending: PendingResult<V>, path?: string): Task<
 }
 
 export function* sleep(host: Pick<ExperimentHost, 'nowMs'>, forMs: number): Task<void> {
-  for (const deadlineMs = host.nowMs() + forMs; host.nowMs() < deadlineMs; ) yield
+  for (const deadlineMs = host.nowMs() + forMs; host.nowMs() < deadlineMs;) yield
 }
 
 /** Returns a test of whether a duration from the experiment file is over. A `clock` step does not shorten it. */

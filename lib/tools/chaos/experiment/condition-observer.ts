@@ -99,7 +99,7 @@ export class ConditionObserver {
     let items: Map<string, ConditionItem> | undefined
     let [revision, changes] = ['', 0]
     let result: ConditionResult = { holds: true, text: '' }
-    for (let isLast = false; result.holds && !isLast; ) {
+    for (let isLast = false; result.holds && !isLast;) {
       if (revision === '') {
         const list: ApiResult<ListedObjects> = items === undefined ? first : yield* this.#client.list(selection)
         if (!list.ok) {

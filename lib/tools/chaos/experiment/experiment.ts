@@ -217,8 +217,7 @@ interface StepOptions {
 
 export type ActionStep = ExperimentElement & StepAction & StepOptions
 export type ExperimentStep =
-  | ActionStep
-  | (ExperimentElement & { readonly verb: 'together' | 'steps'; readonly steps: readonly ExperimentStep[] })
+  ActionStep | (ExperimentElement & { readonly verb: 'together' | 'steps'; readonly steps: readonly ExperimentStep[] })
 
 /** Flattens nested groups of steps into their single steps, in file order. */
 export const flattenSteps = (steps: readonly ExperimentStep[]): readonly ActionStep[] =>

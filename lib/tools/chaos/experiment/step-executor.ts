@@ -55,8 +55,7 @@ interface Injection {
 
 /** A step that may cause an outage. Only a fault has a response from the host. */
 export type Disruption =
-  | Injection
-  | { readonly step: ActionStep; readonly atMs: number; readonly response?: never; isFinished: boolean }
+  Injection | { readonly step: ActionStep; readonly atMs: number; readonly response?: never; isFinished: boolean }
 
 export interface StepPeriod extends FaultPeriod {
   readonly step: ActionStep
@@ -250,7 +249,7 @@ export class StepExecutor {
       case 'awaitFailover':
         return yield* this.#awaitFailover(step.withinMs)
       case 'sleep':
-        for (const isOver = startDeadline(host, step.forMs + step.jitterMs * this.#random()); !isOver(); ) yield
+        for (const isOver = startDeadline(host, step.forMs + step.jitterMs * this.#random()); !isOver();) yield
         return passed()
       case 'wait':
         return yield* observer.pollUntil(() => observer.check(step.condition), true, step.withinMs)

@@ -79,7 +79,7 @@ export class RevisionMatching {
   }
 
   #reassignAlongPath(free: TxnOperation, reachedFrom: ReadonlyMap<TxnOperation, number>, start: number): void {
-    for (let operation = free; ; ) {
+    for (let operation = free; ;) {
       const revision = reachedFrom.get(operation) as number
       const before = this.#writeByRevision.get(revision)
       this.#assign(revision, operation)

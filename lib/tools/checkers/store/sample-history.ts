@@ -133,7 +133,7 @@ function generateWatch(index: number, random: Random, model: StoreModel, reached
     batches: [],
     ended: undefined
   }
-  for (let revision = 1; revision < model.revision; ) {
+  for (let revision = 1; revision < model.revision;) {
     const last = Math.min(model.revision, revision + 1 + integerBelow(random, batchRevisionsMax))
     const events = []
     while (revision < last) events.push(...model.events(++revision))

@@ -211,7 +211,7 @@ export class ObjectFeed {
     if (!opened.ok) return undefined
     const changes: StoreEvent[] = []
     let reached = from
-    for (let bytes = 0; reached < to && bytes < earlierBytesMax; ) {
+    for (let bytes = 0; reached < to && bytes < earlierBytesMax;) {
       const batch = yield* opened.value.next(loadDeadlineMs)
       if (batch.kind !== 'items') break
       for (const event of batch.items.flatMap(({ events }) => events)) {
@@ -238,7 +238,7 @@ export class ObjectFeed {
       return opened.error.code !== 'compacted'
     }
     const source = opened.value
-    for (const openedUs = this.#listener.nowUs(); !this.#isTooSlow(openedUs); ) {
+    for (const openedUs = this.#listener.nowUs(); !this.#isTooSlow(openedUs);) {
       const expected = this.#lastPoll.revision
       const batch = yield* source.next(idleMs)
       if (batch.kind === 'items') {

@@ -131,7 +131,7 @@ export class TraceStream {
     const { history } = this.#recorder
     const graceEndMs = this.#ctx.nowMs + graceMs
     let next = from
-    for (let sentMs = this.#ctx.nowMs; ; ) {
+    for (let sentMs = this.#ctx.nowMs; ;) {
       if (next < history.first) return false
       const isPastEnd = this.#ctx.nowMs >= endMs
       if (next < history.next) {

@@ -5,7 +5,7 @@ import { deepStrictEqual } from 'node:assert'
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import * as path from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { contentOf, FileTree, walkTree } from '../../../../lib/containers/filesystem/in-memory-filesystem.js'
 import { rootViewOf } from '../../../../lib/containers/filesystem/mount-points.js'
@@ -75,7 +75,7 @@ t.test('random operations on awkward names give the same result as in memory, an
     const name = fc.constantFrom(...names)
     return fc.array(fc.tuple(fc.constantFrom(...Object.keys(operations)), name, name), { maxLength: 40, size: 'max' })
   })
-  const property = fc.asyncProperty(steps, async steps => {
+  const property = fc.property(steps, async steps => {
     const [disk, model] = [diskIn(root), emptyTree()]
     await disk.remove()
     const { tree } = await open(disk)
@@ -107,10 +107,13 @@ t.test('ordinary names are stored unchanged, as earlier releases and host progra
 
 t.test('under the rules of Windows, every name becomes one ordinary file and is listed again', async t => {
   const directory = t.testdir()
-  const random = fc.sample(fc.string({ unit: fc.constantFrom(...'aA.\\: %=@\u00e9', 'nul', 'Com1'), minLength: 3 }), {
-    seed: 1,
-    numRuns: 200
-  })
+  const random = await fc.sample(
+    fc.string({ unit: fc.constantFrom(...'aA.\\: %=@\u00e9', 'nul', 'Com1'), minLength: 3 }),
+    {
+      seed: 1,
+      numRuns: 200
+    }
+  )
   const names = [...new Set([...similarNames.flat(), ...random])]
   const diskNames = new DiskNames('windows')
   for (const [at, name] of names.entries())

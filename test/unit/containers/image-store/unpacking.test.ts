@@ -117,8 +117,8 @@ t.test(
     const layers = [tarOf({ name: 'f', body })]
     t.ok(fs.readFileSync(`${(await unpacked(t, layers, {}, frames)).root}/f`).equals(body))
     await t.rejects(
-      unpacked(t, layers, {}, tar => zstd(tar, '--long=27')),
-      /the window exceeds 32 MiB/
+      unpacked(t, layers, {}, tar => zstd(tar, '--long=28')),
+      /Frame requires too much memory/
     )
   }
 )

@@ -169,7 +169,7 @@ t.test('an upload is written as it arrives, and completes even if the client dis
     Buffer.from((await port.askOrThrow('readFile', { id: container, path: '/tmp/upload' })) ?? []).toString()
   const client = session(container, { argv: ['sh', '-c', 'cat - > /tmp/upload'] })
   client.send('hello')
-  for (const untilMs = performance.now() + limitMs; (await uploaded()) !== 'hello' && performance.now() < untilMs; )
+  for (const untilMs = performance.now() + limitMs; (await uploaded()) !== 'hello' && performance.now() < untilMs;)
     await new Promise(resolve => setTimeout(resolve, 2))
   t.strictSame([await uploaded(), client.end], ['hello', undefined])
   client.send('x'.repeat(300_000), { kind: 'gone' })

@@ -30,7 +30,7 @@ export class SmallDisk {
     const filler = path.join(this.directory, 'filler')
     if (!full) return fs.rmSync(filler, { force: true })
     const descriptor = fs.openSync(filler, 'a')
-    for (let size = fillerBytes; size >= 1; ) {
+    for (let size = fillerBytes; size >= 1;) {
       try {
         fs.writeSync(descriptor, Buffer.alloc(size))
       } catch (error) {

@@ -45,7 +45,7 @@ t.test("the DNS port serves its owner's records over UDP and TCP", async t => {
     ['web.test', 'AAAA', 'ENODATA'],
     ['none.test', 'A', 'ENOTFOUND']
   ]
-  // Since Node 24, an SRV result also has a `type` field.
+  // An SRV result also has a `type` field.
   const plain = (record: string | { readonly type?: string }) =>
     typeof record === 'string' ? record : { ...record, type: undefined }
   const ask = async (name: string, type: string) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ObjectDeduplicator } from '../../../../lib/kubernetes/client/structural-sharing.js'
 
@@ -21,7 +21,7 @@ t.test('structural sharing preserves the value of each object and freezes it', a
     const objects = texts.map(text => sharing.deduplicate(JSON.parse(text)))
     return objects.every((object, index) => JSON.stringify(object) === texts[index] && isDeeplyFrozen(object))
   }
-  t.doesNotThrow(() => fc.assert(fc.property(fc.array(value), preservesValues), { seed: 1, numRuns: 1000 }))
+  await t.resolves(fc.assert(fc.property(fc.array(value), preservesValues), { seed: 1, numRuns: 1000 }))
 })
 
 t.test('equal subtrees of two objects become the same instance', async t => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { WorkQueue } from '../../../../lib/kubernetes/client/index.js'
 
@@ -83,7 +83,7 @@ t.test('no added key is lost, and no key is processed twice at the same time', a
     key: fc.integer({ min: 0, max: 3 }),
     ms: fc.integer({ min: 0, max: 20 })
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(op, { maxLength: 60 }), ops => {
       const clocks = clocksAt()
       const queue = new WorkQueue(clocks)
@@ -109,7 +109,7 @@ t.test('no added key is lost, and no key is processed twice at the same time', a
       clocks.nowMs += 1000
       for (const key of inProgress) queue.done(key)
       inProgress.clear()
-      for (; take(); ) {
+      for (; take();) {
         for (const key of inProgress) queue.done(key)
         inProgress.clear()
       }

@@ -129,7 +129,7 @@ class TestNode {
     return this.run(function* (): Flow<string> {
       const opened = yield* open(kubelet, limitMs, 'logs', query)
       if (!opened.ok) return opened.error.detail
-      for (let text = ''; ; ) {
+      for (let text = ''; ;) {
         const batch = yield* opened.value.next()
         if (batch.kind !== 'items') return text
         for (const item of batch.items) text += new TextDecoder().decode(item)
@@ -225,10 +225,7 @@ t.test('a node runs pods on real worker threads', { skip }, async t => {
         const text = `Port 8080 of container app is left to programs of this host and is served on ${moduleIp}:58080`
         return items.filter(({ message }) => message.startsWith(text)).length
       }
-      for (
-        const untilMs = performance.now() + limitMs;
-        (await countPortEvents()) === 0 && performance.now() < untilMs;
-      )
+      for (const untilMs = performance.now() + limitMs; (await countPortEvents()) === 0 && performance.now() < untilMs;)
         await pause(10)
       t.equal(await countPortEvents(), 1, 'an event reports the remapped port')
     }

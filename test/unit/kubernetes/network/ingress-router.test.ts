@@ -199,7 +199,7 @@ t.test(
   { skip },
   async t => {
     const until = async (condition: () => boolean): Promise<void> => {
-      for (const untilMs = performance.now() + 60_000; !condition() && performance.now() < untilMs; ) await sleep(5)
+      for (const untilMs = performance.now() + 60_000; !condition() && performance.now() < untilMs;) await sleep(5)
     }
     const { server } = await ensurePki({ directory: t.testdir(), nowMs: Date.now() })
     const { moved } = await harness.askOrThrow<typeof routed>('route', {

@@ -1,6 +1,6 @@
 // Tests JSON member indexes, excerpts and deltas by comparing them with a full parse.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { applyDelta, deltaOf, excerptOf, JsonMembers, withoutNulls } from '../../../../lib/kubernetes/object/index.js'
 
@@ -46,7 +46,7 @@ t.test('fields and excerpts extracted from JSON text match the original object',
     const excerpt = read(excerptOf(members, isMetadataOnly ? [] : undefined))
     if (JSON.stringify(excerpt) !== JSON.stringify(expectedExcerpt(value, isMetadataOnly))) throw new Error('excerpt')
   }
-  t.doesNotThrow(() =>
+  await t.resolves(
     fc.assert(fc.property(object, fc.constantFrom(0, 1), fc.boolean(), property), { seed: 1, numRuns: 1000 })
   )
 })
@@ -62,7 +62,7 @@ t.test('applying a delta reproduces the later state, including its key order', a
       JSON.stringify(expectedExcerpt(after, isMetadataOnly))
     )
   }
-  fc.assert(fc.property(states, fc.constantFrom(0, 0, 1), fc.boolean(), property), { seed: 1, numRuns: 3000 })
+  await fc.assert(fc.property(states, fc.constantFrom(0, 0, 1), fc.boolean(), property), { seed: 1, numRuns: 3000 })
   t.ok(deltas > 500, `enough cases produced a delta: ${deltas}`)
 })
 

@@ -1,7 +1,7 @@
 // Tests that 64-bit integers survive a JSON round trip at any position, and that all other values behave as with
 // `JSON.parse` and `JSON.stringify`.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { readJson, writeJson } from '../../../../lib/kubernetes/object/index.js'
 
@@ -37,7 +37,7 @@ t.test('integers beyond 2^53 survive a JSON round trip', async t => {
 const hasNoLongNumber = (json: string): boolean => !/\d{16}/.test(json)
 
 t.test('values other than large integers are parsed as by JSON.parse', async t => {
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.json({ maxDepth: 5 }).filter(hasNoLongNumber),
       fc.bigInt(2n ** 53n, 2n ** 63n - 1n),

@@ -1,7 +1,7 @@
 // Tests that `JsonWriter` produces the same bytes as `writeJson`.
 
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { JsonWriter, writeJson } from '../../../../lib/kubernetes/object/index.js'
 
@@ -32,7 +32,7 @@ t.test('JsonWriter matches writeJson for edge-case values', async t => {
 })
 
 t.test('JsonWriter matches writeJson for random values', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue({ stringUnit: 'binary' }), fc.jsonValue(), (a, b) => check([a, b])),
     { seed: 1, numRuns: 500 }
   )

@@ -1,6 +1,6 @@
 // Table-driven tests of JSON merge patch, JSON patch and strategic merge patch.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { applyPatch, type Operation } from 'rfc6902'
 import t from 'tap'
 import {
@@ -389,7 +389,7 @@ t.test('JSON patch agrees with a reference implementation of RFC 6902 on patches
     fc.record({ op: fc.constantFrom('move', 'copy'), from: path, path })
   )
   let compared = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(names, tree, plain), operation, (target, step) => {
       const result = applyJsonPatch(target, [step])
       if (!result.ok) return
@@ -407,7 +407,7 @@ t.test('JSON patch agrees with a reference implementation of RFC 6902 on patches
 
 t.test('a strategic merge patch is idempotent and handles large lists', async t => {
   const names = fc.uniqueArray(fc.constantFrom('a', 'b', 'c', 'd', 'e'))
-  fc.assert(
+  await fc.assert(
     fc.property(names, names, (old, added) => {
       const patch = containers(...added.map(name => c(name, { image: 'new' })))
       const once = strategic(containers(...old.map(name => c(name))), patch)

@@ -1,7 +1,7 @@
 // Tests the parsing and formatting of quantities, names, times, selectors and errors. The expected values come from
 // upstream.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   addQuantities,
@@ -111,7 +111,7 @@ t.test('formatting a canonical quantity leaves it unchanged', async () => {
   const inputs = fc
     .tuple(fc.integer({ min: -100000, max: 100000 }), fc.constantFrom('', '.5', '.25', '.001'), suffix)
     .map(parts => parts.join(''))
-  fc.assert(
+  await fc.assert(
     fc.property(inputs, input => {
       const texts = [input]
       for (let round = 0; round < 3; round++) texts.push(formatQuantity(quantity(texts[round] as string)))
@@ -163,7 +163,7 @@ t.test('quantity arithmetic is exact', async t => {
   t.equal(milliValue(quantity('100u')), 1, 'a fraction of a thousandth is rounded up')
   t.equal(unitValue(quantity('1.1')), 2, 'a fraction of a unit is rounded up')
   t.equal(formatQuantity(roundUpToMilli(quantity('1.0001'))), '1001m')
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.bigInt({ min: -(10n ** 24n), max: 10n ** 24n }),
       fc.constantFrom('DecimalSI', 'BinarySI', 'DecimalExponent'),
@@ -248,7 +248,7 @@ t.test('a generated name has a five-character suffix and at most 63 characters',
 })
 
 t.test('timestamps are formatted and parsed as by Date', async t => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: -62_135_596_800_000, max: 253_402_300_799_999 }), ms => {
       const iso = new Date(ms).toISOString()
       return (

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { findDuplicateFields, mayHaveDuplicates } from '../../../../lib/kubernetes/object/duplicate-json-keys.js'
 import { formatConversionError } from '../../../../lib/kubernetes/object/format-unstructured-decoding-error.js'
@@ -297,7 +297,7 @@ t.test('converting any time zone offset to UTC agrees with Date', async () => {
     max: new Date('9998-12-30T00:00:00Z'),
     noInvalidDate: true
   })
-  fc.assert(
+  await fc.assert(
     fc.property(moment, fc.integer({ min: -14 * 60, max: 14 * 60 }), (date, offset) => {
       const local = new Date(date.getTime() + offset * 60_000).toISOString().slice(0, 19)
       const size = Math.abs(offset)
@@ -324,7 +324,7 @@ t.test("base64 is canonicalized or rejected with Go's error offset", async t => 
     'QQ=a': { error: 'illegal base64 data at input byte 2' }
   }
   for (const [input, expected] of Object.entries(cases)) t.strictSame(canonicalBase64(input), expected, input)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array(), bytes => isCanonicalBase64(Buffer.from(bytes).toString('base64'))),
     { seed: 1 }
   )
@@ -361,7 +361,7 @@ t.test('duplicate keys are reported with their paths', async t => {
     JSON.parse(text)
     t.strictSame(findDuplicateFields(text), paths, text)
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.json(), text => {
       const duplicates = findDuplicateFields(JSON.stringify(JSON.parse(text)))
       return duplicates.length === 0

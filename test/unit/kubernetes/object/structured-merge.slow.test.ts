@@ -2,7 +2,7 @@
 // applies.
 
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   type ApiObject,
@@ -248,7 +248,7 @@ const run = (sequence: readonly (readonly [string, Config])[]): ApiObject =>
 
 t.test("apply is idempotent, tracks every field's owner and commutes for disjoint fields", async () => {
   const bare = ['one', 'two', 'three'].map(name => [name, config()] as const)
-  fc.assert(
+  await fc.assert(
     fc.property(steps, sequence => {
       const object = run(sequence)
       const [manager, last] = sequence.at(-1) as [string, Config]
@@ -278,7 +278,7 @@ t.test("apply is idempotent, tracks every field's owner and commutes for disjoin
   const firstConfig = disjointConfig(['a', 'b'], 1, { size: fc.constantFrom(1, 2), deep: fc.constant({ size: 1 }) })
   const secondConfig = disjointConfig(['c', 'd'], 2, { atoms: fc.constant(['x']), deep: fc.constant({ tags: ['y'] }) })
   const together = (...sequence: (readonly [string, Config])[]): Config => ({ ...run(sequence) })
-  fc.assert(
+  await fc.assert(
     fc.property(firstConfig, secondConfig, (a, b) => {
       const difference = compare(together(['one', a], ['two', b]), together(['two', b], ['one', a]), root, schemas)
       assert.deepEqual(
@@ -369,7 +369,7 @@ t.test('comparing two objects returns the changed and removed fields, without th
   const labels = fc.dictionary(fc.string({ maxLength: 2 }), fc.constantFrom('x', 'y'), { maxKeys: 40, size: 'max' })
   const state = fc.tuple(spec, labels).map(([generated, generatedLabels]) => config(generated, generatedLabels))
   const skipped: FieldSet = { 'f:metadata': {}, 'f:spec': { 'f:deep': { 'f:ports': {} } } }
-  fc.assert(
+  await fc.assert(
     fc.property(state, state, (old, now) => {
       const { changed, removed } = compare(old, now, root, schemas)
       assert.equal(sortFieldSet(changed), changed, 'the changed set is already sorted')

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import type { Node, Pod, PodDisruptionBudget } from '../../../../lib/kubernetes/kinds/index.js'
 import {
@@ -518,7 +518,7 @@ t.test("after any sequence of changes, the cache's totals match a full recount",
     fc.record({ kind: fc.constant('node' as const), node: names, zone: fc.constantFrom('a', 'b') }),
     fc.record({ kind: fc.constant('noNode' as const), node: names })
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), steps => {
       const cluster = new Cluster()
       const model = new Map<string, { node: string; cpu: number; assumed: boolean }>()

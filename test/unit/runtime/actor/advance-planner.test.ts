@@ -27,7 +27,7 @@ const timerOf = (atMs: number, lengthMs: number) => ({
 function stepsOf(byMs: number, stateAt: (clusterMs: number, monotonicMs: number) => any = () => ({})) {
   const steps = []
   let plan = planAdvance(0, byMs)
-  for (let clusterMs = 0, monotonicMs = 0; clusterMs < byMs; ) {
+  for (let clusterMs = 0, monotonicMs = 0; clusterMs < byMs;) {
     const { writes = 0, faults = noFaults, ...waits } = stateAt(clusterMs, monotonicMs)
     const next = nextStep(plan, { clusterMs, monotonicMs, writes, faults, threads: [{ ...idleThread, ...waits }] })
     plan = next.plan

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { loadSync } from '@grpc/proto-loader'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   ProtobufCodec,
@@ -86,7 +86,7 @@ t.test('the codec and protobufjs decode each other’s output to the same values
       [request, 'request'],
       [response, 'response']
     ] as const) {
-      fc.assert(
+      await fc.assert(
         fc.property(arbitraryMessage(name, 3), message => {
           const bytes = codec.encode(name, message)
           const decoded = codec.decode<Record<string, unknown>>(name, bytes)
@@ -156,7 +156,7 @@ t.test('malformed input is rejected and does not affect later calls', async t =>
     { name: 'WireFormatError' },
     'excessive nesting is rejected'
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), bytes => {
       try {
         codec.decode('etcdserverpb.TxnRequest', bytes)

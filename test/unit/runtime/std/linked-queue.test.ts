@@ -18,7 +18,7 @@ t.test('a linked queue is first in, first out, and items pushed during iteration
   t.ok(chain.some(({ name }) => name === 'c'))
   t.notOk(chain.some(({ name }) => name === 'd'))
   const seen: string[] = []
-  for (let item = chain.takeAll(); item !== undefined; ) {
+  for (let item = chain.takeAll(); item !== undefined;) {
     const following = unlink(item)
     seen.push(item.name)
     if (item.name !== 'b') chain.push(item) // An item can be pushed again as soon as it is unlinked.

@@ -14,7 +14,7 @@ t.test('the hash matches node:crypto however the input is split', async t => {
     const expected = createHash('sha256').update(bytes).digest('hex')
     t.equal(hex(sha256(bytes)), expected, `${length} bytes`)
     const hasher = newSha256()
-    for (let offset = 0; offset < length; ) {
+    for (let offset = 0; offset < length;) {
       const size = Math.floor(random() * 150)
       hasher.update(bytes.subarray(offset, offset + size))
       offset += size

@@ -28,7 +28,7 @@ export async function bundle(catalog = '../actor/host-actor-catalog.js'): Promis
     splitting: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     external: ['just-bash', 'ws'],
     banner: { js: banner },
     logLevel: 'error'

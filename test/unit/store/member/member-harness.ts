@@ -212,7 +212,7 @@ export class MemberHarness {
     const file = [...from.files].findLast(([name]) => name.startsWith('snapshot-'))
     if (file === undefined) throw new Error('there is no snapshot')
     const index = Number(file[0].slice('snapshot-'.length))
-    for (let nextEffectIndex = 0; ; ) {
+    for (let nextEffectIndex = 0; ;) {
       const at = this.effects.findLastIndex(
         effect => effect.kind === 'ask' && effect.to === peer && effect.type === 'snapshotPart'
       )

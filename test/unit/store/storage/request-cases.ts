@@ -274,7 +274,7 @@ const txns: readonly StorageCase[] = [
       const counter = key('counter')
       let conflicts = 0
       const increments = async (count: number): Promise<void> => {
-        for (let done = 0; done < count; ) {
+        for (let done = 0; done < count;) {
           const read = await storage.ask('range', { key: counter })
           if (!read.ok) throw new Error(JSON.stringify(read.error))
           const { modRevision = 0, value } = read.value.kvs[0] ?? {}

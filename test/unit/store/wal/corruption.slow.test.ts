@@ -50,7 +50,7 @@ t.test(
       const end = (disk.ends.at(-1) as { end: number }).end
       const start = disk.ends.at(-2)?.end ?? 0
       const lost = (bytes: Uint8Array): Uint8Array => {
-        for (let from = start; from < end; ) {
+        for (let from = start; from < end;) {
           const to = (Math.floor(from / sectorBytes) + 1) * sectorBytes
           if (random() < 0.4) bytes.fill(0, from, Math.min(to, end))
           from = to

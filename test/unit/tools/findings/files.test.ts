@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { findingId, formatAcceptLines, parseAcceptFile } from '../../../../lib/tools/findings/index.js'
 import { addToAcceptFile, readAcceptFile } from '../../../../lib/tools/findings/node/index.js'
@@ -13,7 +13,7 @@ t.test('any finding is read back from an accept file as exactly its id', async t
     const id = findingId('check', name)
     return parseAcceptFile('f', formatAcceptLines({ id, title })).join('\n') === id
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 1 }))
+  await t.resolves(fc.assert(property, { seed: 1 }))
 })
 
 t.test('--write-accept keeps the ids and comments of its file, and leaves another kind of file alone', async t => {

@@ -89,7 +89,7 @@ function splitFields(text: string, separators: string, limit: number): string[] 
     while (isBlank(at)) at++
     if (isSeparator(at)) at++
     while (isBlank(at)) at++
-    if (fields.length === limit - 1 && at < text.length) for (end = text.length; isBlank(end - 1); ) end--
+    if (fields.length === limit - 1 && at < text.length) for (end = text.length; isBlank(end - 1);) end--
     fields.push(text.slice(start, end).replaceAll(escapeMarker, ''))
   }
   return fields

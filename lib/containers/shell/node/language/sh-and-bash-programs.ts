@@ -129,7 +129,7 @@ async function runInput(shell: Interpreter): Promise<number> {
     ]
     shell.setTrap('INT', undefined)
   }
-  for (let line = 1; ; ) {
+  for (let line = 1; ;) {
     try {
       const next = await nextCommands(shell, line)
       if (next === undefined) return shell.status

@@ -86,7 +86,7 @@ export abstract class WordParser {
    */
   protected word(terminators = wordTerminators, pair = ''): WordPart[] {
     const parts: WordPart[] = []
-    for (let openPairs = 0; this.at < this.text.length; ) {
+    for (let openPairs = 0; this.at < this.text.length;) {
       const char = this.text[this.at] as string
       if (terminators === wordTerminators && this.peek(/[<>]\(/y)) {
         this.at += 2
@@ -138,7 +138,7 @@ export abstract class WordParser {
    */
   #quoted(terminators: string, escapable: string, pair = ''): WordPart[] {
     const parts: WordPart[] = []
-    for (let openPairs = 0; this.at < this.text.length; ) {
+    for (let openPairs = 0; this.at < this.text.length;) {
       const char = this.text[this.at] as string
       if (openPairs === 0 && terminators.includes(char)) break
       openPairs += char === pair[0] ? 1 : char === pair[1] ? -1 : 0

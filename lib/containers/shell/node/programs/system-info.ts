@@ -128,7 +128,7 @@ const stty: Program = async (process, args) => {
   if (args[0] === 'size') return process.print(`${terminal.rows} ${terminal.columns}\n`)
   if (args.length === 0 || args[0] === '-a')
     return process.print(`speed 38400 baud; rows ${terminal.rows}; columns ${terminal.columns};\n`)
-  for (const remaining = [...args]; remaining.length > 0; ) {
+  for (const remaining = [...args]; remaining.length > 0;) {
     const name = remaining.shift() as string
     if (/^(rows|cols|columns)$/.test(name))
       terminal[name === 'rows' ? 'rows' : 'columns'] = Number(remaining.shift()) || 1

@@ -84,7 +84,7 @@ export async function test(
   }
   const chain = async (connective: '-o' | '-a'): Promise<boolean> => {
     const values: boolean[] = []
-    for (at--; values.length === 0 || args[at] === connective; ) {
+    for (at--; values.length === 0 || args[at] === connective;) {
       at++
       values.push(await (connective === '-o' ? chain('-a') : primary()))
     }

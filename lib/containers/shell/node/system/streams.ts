@@ -148,7 +148,7 @@ export class Pipe {
   }
 
   async #write(bytes: string, signal: AbortSignal): Promise<void> {
-    for (let at = 0; at < bytes.length && !signal.aborted; ) {
+    for (let at = 0; at < bytes.length && !signal.aborted;) {
       if (this.#openCount.reader === 0) throw systemError('EPIPE')
       if (this.#bytes.length >= streamChunkBytes) await this.#changed.wait(signal)
       else {

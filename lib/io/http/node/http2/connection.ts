@@ -29,7 +29,7 @@ const sessionOptions = {
   maxSessionMemory: 1024,
   maxHeaderListPairs: headBytesMax / fieldOverheadBytes,
   maxSendHeaderBlockLength: headBytesMax,
-  // Go's client does not trim header values, and Go's server accepts them. Node has this option since 22.17.
+  // Go's client does not trim header values, and Go's server accepts them.
   strictFieldWhitespaceValidation: false,
   settings: {
     // The stream limit is high because client-go opens all its watches on one connection.

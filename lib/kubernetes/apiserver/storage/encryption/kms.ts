@@ -86,7 +86,7 @@ export class KmsPlugin {
    * after a decryption found it unavailable.
    */
   *pollHealth(onRecovered: () => void): Flow<void> {
-    for (let previousProblem: string | undefined = ''; !this.#isClosed; ) {
+    for (let previousProblem: string | undefined = ''; !this.#isClosed;) {
       const problem = yield* this.checkHealth()
       if (this.#isClosed) return
       if (problem !== undefined && problem !== previousProblem)

@@ -28,7 +28,7 @@ export class VolumeLimits {
   }
 
   *#repeat(name: string, refresh: () => Flow<unknown>): Flow<void> {
-    for (let lastMs = this.#ctx.nowMs; ; ) {
+    for (let lastMs = this.#ctx.nowMs; ;) {
       const found = yield* this.#client.get(resources.csiDrivers, { name })
       const seconds = found.ok ? found.value.spec.nodeAllocatableUpdatePeriodSeconds : undefined
       const remainingMs = lastMs + (seconds ?? Number.POSITIVE_INFINITY) * 1000 - this.#ctx.nowMs

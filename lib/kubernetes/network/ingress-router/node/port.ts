@@ -10,8 +10,8 @@ import { createSecureContext, type SecureContext } from 'node:tls'
 import {
   createResponseOnSocket,
   keepReadingRequest,
-  switchProtocols,
-  upgradeAwareRequestClass
+  shouldUpgrade,
+  switchProtocols
 } from '../../../../io/http/node/index.js'
 import {
   afterPartition,
@@ -114,11 +114,11 @@ class Router {
     this.#contexts = new Map()
     if (table.hosts.length === 0 || hasNewAddress) this.close()
     if (table.hosts.length > 0) {
-      await this.#listen(routerPorts.http, () => http.createServer({ IncomingMessage: upgradeAwareRequestClass() }))
+      await this.#listen(routerPorts.http, () => http.createServer({ shouldUpgradeCallback: shouldUpgrade }))
       if (table.certificates.length > 0)
         await this.#listen(routerPorts.https, () =>
           https.createServer({
-            IncomingMessage: upgradeAwareRequestClass(),
+            shouldUpgradeCallback: shouldUpgrade,
             SNICallback: (name, done) => this.#selectCertificate(name, done)
           })
         )

@@ -82,7 +82,7 @@ export class WorkloadRunner {
     const [{ host }, { everyMs, check, client: program }] = [this.context, this.context.workload]
     const batchSize = program === '' ? 1 : Math.min(batchSizeMax, Math.ceil(batchMs / everyMs))
     const planned: (number | null)[] = []
-    for (let dueMs = host.nowMs() + phase * everyMs; isRunning(); ) {
+    for (let dueMs = host.nowMs() + phase * everyMs; isRunning();) {
       if (host.nowMs() < dueMs) {
         yield
         continue

@@ -55,7 +55,7 @@ function attributedWrite(causes: History, effect: RequestEffect | undefined): Ch
 
 function causesOf(history: ClusterHistory, selected: MessageRecord): MessageRecord[] {
   const found = new Set<MessageRecord>()
-  for (let message = selected; found.size < causesMax; ) {
+  for (let message = selected; found.size < causesMax;) {
     const recorded = recordedCausesOf(history, message)
     if (recorded !== undefined) return [...recorded, ...found]
     const cause = directCauseOf(history, message)

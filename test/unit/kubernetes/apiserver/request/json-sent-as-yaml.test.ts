@@ -1,6 +1,6 @@
 // Tests JSON bodies that are sent as YAML. The expected values are the responses of kube-apiserver 1.34.3.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { responseHeadersOf } from '../../../../../lib/kubernetes/apiserver/request/response-headers.js'
 import { parseYaml } from '../../../../../lib/kubernetes/apiserver/request/yaml.js'
@@ -54,9 +54,8 @@ t.test('the JSON fast path agrees with the YAML parser', async t => {
       return 'rejected'
     }
   }
-  const bodies = fc
-    .sample(fc.tuple(blank, text, blank, blank, value, blank), { seed: 1, numRuns: 2000 })
-    .map(([a, key, b, c, item, d]) => `{${a}${key}${b}:${c}${item}}${d}`)
+  const samples = await fc.sample(fc.tuple(blank, text, blank, blank, value, blank), { seed: 1, numRuns: 2000 })
+  const bodies = samples.map(([a, key, b, c, item, d]) => `{${a}${key}${b}:${c}${item}}${d}`)
   t.strictSame(
     bodies.filter(body => outcomeOf(() => parseYaml(body)) !== outcomeOf(() => readYaml(body, 'body'))),
     []

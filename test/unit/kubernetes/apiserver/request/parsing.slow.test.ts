@@ -1,7 +1,7 @@
 // Unit tests for the stages of request handling: paths, content negotiation, continue tokens, stored entries, protobuf
 // and identities.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { addressAt, parseCidr } from '../../../../../lib/kubernetes/apiserver/admission/services/cidr.js'
 import { verdictOf } from '../../../../../lib/kubernetes/apiserver/authorization/authorizer.js'
@@ -197,7 +197,7 @@ t.test('a decoded watch cache entry equals the stored object, with its revision 
       fc.string({ unit: 'grapheme' })
     )
   })
-  fc.assert(
+  await fc.assert(
     fc.property(object, fc.integer({ min: 1 }), fc.integer({ min: 1 }), (original, first, second) => {
       const entry = format.decode('/registry/configmaps/a/b', format.encode(original as ApiObject), first)
       if (entry === undefined) return false
@@ -366,7 +366,7 @@ t.test('YAML is parsed in the same way as upstream parses it', async t => {
     '- a',
     'a: b'
   )
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.dictionary(
         fc.oneof(ordinary, specialScalars),
@@ -457,7 +457,7 @@ t.test('valid protobuf bodies are decoded, and malformed ones are rejected', asy
   ]) {
     t.throws(() => codec.read(bad), { name: 'StatusError' })
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), junk => {
       try {
         codec.read(wrap([...junk]))

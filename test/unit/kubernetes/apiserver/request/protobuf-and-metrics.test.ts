@@ -164,7 +164,7 @@ t.test('objects, lists, metadata and errors are served as protobuf', async t => 
 function eventsOf(chunks: readonly Buffer[]): string[] {
   const bytes = Buffer.concat(chunks)
   const events: string[] = []
-  for (let offset = 0; offset + 4 <= bytes.length; ) {
+  for (let offset = 0; offset + 4 <= bytes.length;) {
     const end = offset + 4 + bytes.readUInt32BE(offset)
     const frame = bytes.subarray(offset + 4, end)
     const type = frame.subarray(2, 2 + (frame[1] as number)).toString()

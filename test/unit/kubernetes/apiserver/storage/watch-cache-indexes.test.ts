@@ -1,6 +1,6 @@
 // Compares the indexes of the watch cache with a scan of every object.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import type { CacheEntry } from '../../../../../lib/kubernetes/apiserver/storage/watch-cache/entry.js'
 import { Cacher } from '../../../../../lib/kubernetes/apiserver/storage/watch-cache/watch-cache.js'
@@ -59,5 +59,5 @@ t.test('an index lookup returns the same entries as a full scan after any sequen
       return true
     })
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 60 }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 60 }))
 })

@@ -1,7 +1,7 @@
 // Tests the initial events, history, bookmarks and selectors of watches. No event may be lost or duplicated when store
 // members or API servers die.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { TestCluster, type TestWatch } from '../fixture-cluster.js'
 
@@ -456,7 +456,7 @@ t.test('after any sequence of writes, replaying the events of a watch gives the 
     color: fc.constantFrom('red', 'blue')
   })
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 25 }), async steps => {
+    fc.property(fc.array(step, { minLength: 1, maxLength: 25 }), async steps => {
       const cluster = await TestCluster.start({ members: 2 })
       const watches: TestWatch[] = [cluster.watch(`${configMaps}?watch=1&labelSelector=color%3Dred`)]
       for (const [index, { name, act, color }] of steps.entries()) {

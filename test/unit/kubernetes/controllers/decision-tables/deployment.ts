@@ -1,6 +1,6 @@
 // Tests the rollout steps, revisions, status and template hashes of Deployments.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   desiredReplicasAnnotation,
@@ -118,7 +118,7 @@ t.test('a rolling update always completes and never violates maxSurge or maxUnav
     old: fc.array(fc.integer({ min: 0, max: 8 }), { maxLength: 3 }),
     luck: fc.array(fc.integer({ min: 1, max: 4 }), { minLength: 200, maxLength: 200 })
   })
-  fc.assert(
+  await fc.assert(
     fc.property(scenario, ({ replicas, surge, unavailable, old, luck: readinessSteps }) => {
       const desired = deployment(replicas, surge, unavailable)
       const { maxSurge, maxUnavailable } = resolveRolloutBounds(desired)

@@ -35,7 +35,7 @@ async function watch(
 async function injectFaults(cluster, observer: Observer, faults, mode: 'wait' | 'advance'): Promise<void> {
   const status = () =>
     callControl(controlSocketPath(cluster.dataDir), { method: 'status', params: {} }, timeoutMs) as any
-  for (let second = 0; second < runSeconds; ) {
+  for (let second = 0; second < runSeconds;) {
     const { actors } = await status()
     const leaders = actors.filter(
       ({ actor, role, state }) => actor === 'store' && role === 'leader' && state === 'running'

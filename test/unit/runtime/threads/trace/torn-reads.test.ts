@@ -42,7 +42,7 @@ t.test('trace records are never torn while a thread is writing them, or after it
   }
   const isEnough = () => counts.message > enough.message && counts.note > enough.note && counts.texts > enough.texts
   const untilMs = performance.now() + limitMs
-  for (let reads = 0; (reads < readsMin || !isEnough()) && performance.now() < untilMs; ) {
+  for (let reads = 0; (reads < readsMin || !isEnough()) && performance.now() < untilMs;) {
     // A new reader starts at the oldest slots, which are being overwritten.
     if (read(merger) > 0 && read(new TraceMerger()) > 0) reads++
     await new Promise(resolve => setTimeout(resolve, pauseMs))

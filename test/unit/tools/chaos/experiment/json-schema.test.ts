@@ -7,7 +7,7 @@ import { parse } from 'yaml'
 import { readExperiment } from '../../../../../lib/tools/chaos/experiment/index.js'
 
 const schema = JSON.parse(readFileSync('docs/reference/experiment.schema.json', 'utf8'))
-const validator = new Validator(schema, '7')
+const validator = new Validator(schema, { defaultDraft: '7' })
 const isValid = text => validator.validate(parse(text)).valid
 
 function problemsOf(text) {

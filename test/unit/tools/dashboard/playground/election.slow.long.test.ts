@@ -60,7 +60,7 @@ function takeTour(seed) {
   const stops = []
   let run = play([], 0, seed)
   let us = 0
-  for (let progress = {}; stops.at(-1)?.button.isLast !== true; ) {
+  for (let progress = {}; stops.at(-1)?.button.isLast !== true;) {
     let stop = tourAt(run.history, us, progress)
     for (; stop.button === undefined; stop = tourAt(run.history, us, progress)) {
       run.playground.run(us + 50 * ms)

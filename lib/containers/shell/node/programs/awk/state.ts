@@ -123,7 +123,7 @@ export class AwkState {
 
   format(format: string, args: readonly AwkValue[]): string {
     let [text, at] = ['', 0]
-    for (let rest = format; ; ) {
+    for (let rest = format; ;) {
       const found = conversionPattern.exec(rest)
       if (found === null) return text + rest
       const conversion = parseConversion(found, () => numberOf(args[at++] ?? 0))

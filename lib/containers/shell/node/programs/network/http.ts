@@ -74,7 +74,7 @@ export async function request(
   options: HttpClientRequest
 ): Promise<readonly [...HttpClientResponse[], HttpClientResponse]> {
   const responses: HttpClientResponse[] = []
-  for (let [url, next] = [initialUrl, options]; ; ) {
+  for (let [url, next] = [initialUrl, options]; ;) {
     const response = await requestOnce(process, url, next)
     const { location } = response.headers
     if (![301, 302, 303, 307, 308].includes(response.status) || location === undefined || options.redirectsMax === 0)

@@ -105,7 +105,7 @@ async function takeFirst(
   isBytes: boolean,
   to?: Stream
 ): Promise<void> {
-  for (let remaining = count; remaining > 0; ) {
+  for (let remaining = count; remaining > 0;) {
     const chunk = await process.read(stream)
     if (chunk === undefined) return
     let end = isBytes ? Math.min(remaining, chunk.length) : 0
@@ -175,7 +175,7 @@ const tail: Program = async (process, args) => {
     followed.size === 0 && pid === undefined
       ? Number.POSITIVE_INFINITY
       : (options.number('s') ?? 0) * 1000 || followIntervalMs
-  for (let hasPidExited = false; !hasPidExited; ) {
+  for (let hasPidExited = false; !hasPidExited;) {
     hasPidExited = pid !== undefined && process.table.get(pid) === undefined
     if (!hasPidExited) await process.sleep(delayMs)
     for (const [name, stream] of followed)

@@ -87,7 +87,7 @@ const cmp: Program = async (process, args) => {
   const openBoth = async (): Promise<readonly [Stream, Stream]> => [await open(first), await open(second)]
   const streams = await openBoth().catch(error => (options.has('s') ? undefined : Promise.reject(error)))
   if (streams === undefined) return 2
-  for (let [bytes, line] = [0, 1]; ; ) {
+  for (let [bytes, line] = [0, 1]; ;) {
     const [firstChunk = '', secondChunk = ''] = [await process.read(streams[0]), await process.read(streams[1])]
     const length = Math.min(firstChunk.length, secondChunk.length)
     if (length === 0 && firstChunk !== secondChunk && !options.has('s'))

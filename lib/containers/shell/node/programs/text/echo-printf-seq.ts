@@ -38,7 +38,7 @@ export async function formatPrintf(
   const next = (): string => args[at++] ?? ''
   do {
     const before = at
-    for (let rest = format; rest !== ''; ) {
+    for (let rest = format; rest !== '';) {
       const found = conversionPattern.exec(rest)
       text += expandEscapes(rest.slice(0, found?.index), 'format')
       if (found === null) break
@@ -93,7 +93,7 @@ const printf: Program = async (process, args) => {
 
 const yes: Program = async (process, args) => {
   const line = `${args.length === 0 ? 'y' : args.join(' ')}\n`
-  for (const batch = line.repeat(Math.ceil(batchBytes / line.length)); ; ) await process.print(batch)
+  for (const batch = line.repeat(Math.ceil(batchBytes / line.length)); ;) await process.print(batch)
 }
 
 const seq: Program = async (process, args) => {

@@ -97,7 +97,7 @@ class StreamEditor {
 
   async run(output: Stream): Promise<void> {
     this.#output = output
-    for (let step: NextAction; !this.hasQuit; ) {
+    for (let step: NextAction; !this.hasQuit;) {
       if (step !== 'again') {
         const line = await this.#next()
         if (line === undefined) break
