@@ -24,7 +24,9 @@ t.test('a terminating pod on a dead node loses its readiness, and its quota at t
   cluster.until('the quota is free', () => usedPods() === '0', 5)
   cluster.createPod('replacement')
   cluster.request('DELETE', `${inDefault}/pods/forced?gracePeriodSeconds=0`)
-  t.equal(usedPods(), '1', 'a pod is not released twice')
+  t.not(usedPods(), '0', 'a pod is not released twice')
+  cluster.wait(1)
+  t.equal(usedPods(), '1')
 })
 
 t.test('a stuck pod that is deleted before any recount frees its quota', async t => {

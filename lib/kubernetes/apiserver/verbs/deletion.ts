@@ -90,11 +90,11 @@ function* removeOne(
       yield* registry.admission.admitAndValidate({ operation: 'DELETE', call, object: undefined, old, dryRun, options })
   }
   let removable: ApiObject | undefined
-  let unmarked: ApiObject | undefined
+  let unmarkedMetadata: ApiObject['metadata'] | undefined
   const marked = yield* guaranteedUpdate(registry, call, isDryRun(deleteOptions), function* (found) {
     yield* admit(found, deleteOptions)
+    unmarkedMetadata = { ...found.object.metadata } // The decision marks the object in place.
     const decision = decideDeletion(call.resource, deleteOptions, found.object, found.revision, registry.ctx.clusterMs)
-    unmarked = found.object
     removable = decision.kind === 'store' && isReadyForRemoval(decision.object) ? decision.object : undefined
     return decision.kind === 'remove' ? yield* decideRemoval(registry, call, decision.responseObject, found) : decision
   })
@@ -112,7 +112,7 @@ function* removeOne(
     yield* admit(found, { ...deleteOptions, ...updatedPreconditions, gracePeriodSeconds: 0 })
     // A quota releases nothing for a pod that was stuck terminating, which only the metadata from before the mark
     // shows.
-    const old = { ...found.object, metadata: (unmarked ?? found.object).metadata }
+    const old = { ...found.object, metadata: unmarkedMetadata ?? found.object.metadata }
     return yield* decideRemoval(registry, call, found.object, { ...found, object: old })
   }
   const finished = yield* guaranteedUpdate(registry, call, false, finish, marked.entry)
