@@ -164,6 +164,14 @@ export class Injector {
     yield* this.#perform([{ act: 'kill', target: machine, power: false, stayDown: true }], cause)
   }
 
+  /** The host calls this when it removes a node. A flood loses its client there, and ends with its last one. */
+  *removeClientsOn(node: string): FaultSteps<void> {
+    if (!this.#faults.all.some(({ hit }) => hit.clients?.includes(node))) return
+    yield* this.#end([], ({ hit }) =>
+      hit.clients === undefined ? hit : { ...hit, clients: hit.clients.filter(name => name !== node) }
+    )
+  }
+
   /**
    * Adds warnings to the active link faults that this traffic bypasses. `actions` limits this to certain kinds of
    * fault.

@@ -14,7 +14,7 @@ export const healableUnitsOf = ({ ways, machines, selections }: AffectedTargets)
 ]
 
 export const hasNoTargets = (hit: AffectedTargets): boolean =>
-  healableUnitsOf(hit).length === 0 && hit.held.length === 0
+  healableUnitsOf(hit).length === 0 && hit.held.length === 0 && (hit.clients ?? []).length === 0
 
 export function withoutUnits(hit: AffectedTargets, units: ReadonlySet<string>): AffectedTargets {
   const remains = (unit: string): boolean => !units.has(unit)

@@ -109,6 +109,7 @@ async function startNode(cluster: ChangeableCluster, machine: MachineSpec): Prom
 export async function removeMachine(cluster: ChangeableCluster, machine: string, reason: string): Promise<void> {
   const { runtime } = cluster
   await runtime.call(clusterSupervisorRef, callTimeoutMs, 'drop', { address: `root/${machine}` })
+  await cluster.loadedFaults?.removeClientsOn(machine)
   for (const untilMs = performance.now() + endMsMax; performance.now() < untilMs; await sleep(pollIntervalMs)) {
     await Promise.all(runtime.where.threadsOf(machine).map(thread => runtime.killThread(thread, reason)))
     const remaining = runtime.where.parts.filter(

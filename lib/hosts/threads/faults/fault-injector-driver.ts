@@ -79,6 +79,10 @@ export class FaultDriver {
     return runSteps(this.injector.list(owner))
   }
 
+  removeClientsOn(node: string): Promise<void> {
+    return runSteps(this.injector.removeClientsOn(node))
+  }
+
   topology(wanted: TopologyQuery): Promise<FaultTopology> {
     return this.host.topology(wanted)
   }

@@ -21,3 +21,10 @@ function canTarget({ targetType, random }: FaultKind, targetKind: FaultTargetKin
 
 export const faultsFor = (targetKind: FaultTargetKind): FaultKind[] =>
   catalogue.filter(kind => kind.endsFaults !== true && canTarget(kind, targetKind))
+
+/** Of the faults that an API server offers, a flood goes to that server, and the others to all of them. */
+export const targetOfFault = (
+  { targetType }: FaultKind,
+  targetKind: FaultTargetKind,
+  selected: string | undefined
+): string | undefined => (targetKind === 'api' && targetType !== 'apiserver' ? undefined : selected)

@@ -67,12 +67,7 @@ export function FaultButtons({
         </>
       )}
       {targetKind !== undefined && (
-        <LazyFaultForm
-          dashboard={dashboard}
-          victim={targetKind}
-          target={isMachine ? target : undefined}
-          other={other || undefined}
-        />
+        <LazyFaultForm dashboard={dashboard} victim={targetKind} target={target} other={other || undefined} />
       )}
     </div>
   )

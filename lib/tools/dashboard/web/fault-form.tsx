@@ -14,13 +14,13 @@ import {
   targetParametersOf
 } from '../../../faults/index.js'
 import { faultNames } from '../../user-actors/index.js'
-import { type FaultTargetKind, faultsFor, readAction } from '../actions/index.js'
+import { type FaultTargetKind, faultsFor, readAction, targetOfFault } from '../actions/index.js'
 import type { DashboardState } from './dashboard-state.js'
 
 export interface FaultFormProps {
   readonly dashboard: DashboardState
   readonly victim: FaultTargetKind
-  /** The target of the fault. It is absent if the faults take no target. */
+  /** The selected machine, pod or apiserver. */
   readonly target?: string | undefined
   /** The machine at the other end of the link. If it is absent, the fault affects the links to all other machines. */
   readonly other?: string | undefined
@@ -45,6 +45,7 @@ export function FaultForm(props: FaultFormProps) {
   const [name, setName] = useState('')
   const kind = kinds.find(candidate => candidate.name === name) ?? kinds[0]
   if (kind === undefined || props.dashboard.source.perform === undefined) return null
+  const target = targetOfFault(kind, props.victim, props.target)
   return (
     <details class="more-faults">
       <summary>
@@ -57,7 +58,7 @@ export function FaultForm(props: FaultFormProps) {
           ))}
         </select>
       )}
-      <FaultOptionsForm key={kind.name} {...props} kind={kind} />
+      <FaultOptionsForm key={kind.name} {...props} kind={kind} target={target} />
     </details>
   )
 }
@@ -81,6 +82,7 @@ export function FaultOptionsForm({ dashboard, victim, target, other, kind, sugge
     hiddenFields.includes(field) ? [] : [option]
   )
   const fixedTargets = [target, kind.targetType === 'link' ? other : undefined].filter(name => name !== undefined)
+  const healedTargets = target === undefined || victim === 'api' ? [] : [target]
   const submit = (form: HTMLFormElement): void => {
     const data = new FormData(form)
     const provided = options.flatMap(({ flag, type }) =>
@@ -118,10 +120,7 @@ export function FaultOptionsForm({ dashboard, victim, target, other, kind, sugge
           Inject
         </button>{' '}
         {!isFull && (
-          <button
-            type="button"
-            onClick={() => dashboard.perform({ action: 'heal', targets: target === undefined ? [] : [target] })}
-          >
+          <button type="button" onClick={() => dashboard.perform({ action: 'heal', targets: healedTargets })}>
             Heal
           </button>
         )}

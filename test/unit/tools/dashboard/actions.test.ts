@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { catalogue } from '../../../../lib/faults/index.js'
-import { faultButtonsFor, faultsFor, readAction } from '../../../../lib/tools/dashboard/actions/index.js'
+import { faultButtonsFor, faultsFor, readAction, targetOfFault } from '../../../../lib/tools/dashboard/actions/index.js'
 
 const defaultOptions = { stayDown: false, peer: undefined, delayMs: 200 }
 const machine = { target: 'worker-1', isMachine: true, state: 'running', isLeader: false, hasLinkFaults: false }
@@ -36,6 +36,14 @@ t.test('every offered action is valid and uses the chosen options', async t => {
     targets: ['worker-1', 'worker-2'],
     delayMs: 20
   })
+})
+
+t.test("of an API server's faults, only a flood targets that server", async t => {
+  const targeted = faultsFor('api').filter(kind => targetOfFault(kind, 'api', 'control-0/apiserver') !== undefined)
+  t.strictSame(
+    targeted.map(({ name }) => name),
+    ['flood']
+  )
 })
 
 t.test('every fault in the catalogue is offered, and only for targets that it can affect', async t => {

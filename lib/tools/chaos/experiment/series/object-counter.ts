@@ -2,6 +2,7 @@
 // while the API is overloaded or down, and adds nothing to its load.
 
 import type { Resource } from '../../../../kubernetes/client/index.js'
+import type { ApiService } from '../../../../kubernetes/kinds/index.js'
 import { kabukiGroup, names } from '../../../../kubernetes/names/index.js'
 import { matchesLabels, parseLabelSelector } from '../../../../kubernetes/object/index.js'
 import type { TracedObject } from '../../../../runtime/trace/index.js'
@@ -44,6 +45,8 @@ function* readStored({ host, objects }: CounterContext, selection: ObjectSelecti
     )
   if (isComputed(resource)) throw new ExperimentRunError(`${resource.plural} are not stored, so they cannot be counted`)
   const stored = yield* awaitResult(host.storedObjects(storagePrefixOf(resource)))
+  if (stored?.length === 0 && (yield* isAggregated(host, resource)))
+    throw new ExperimentRunError(`${resource.plural} belong to an aggregated API, so they cannot be counted`)
   const selector = parseLabelSelector(selection.selector)
   const isSelected = ({ metadata: { name, namespace, labels } }: TracedObject): boolean =>
     (!resource.namespaced || namespace === selection.namespace) &&
@@ -51,4 +54,10 @@ function* readStored({ host, objects }: CounterContext, selection: ObjectSelecti
     selector.ok &&
     matchesLabels(selector.selector, labels as Readonly<Record<string, string>> | undefined)
   return stored?.filter(isSelected)
+}
+
+function* isAggregated(host: ExperimentHost, { group }: Resource): Task<boolean> {
+  if (Object.values(names).some(row => row.group === group)) return false
+  const stored = (yield* awaitResult(host.storedObjects(storagePrefixOf(names.apiServices)))) ?? []
+  return (stored as readonly Partial<ApiService>[]).some(({ spec }) => spec?.group === group && Boolean(spec.service))
 }
