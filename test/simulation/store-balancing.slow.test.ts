@@ -9,6 +9,7 @@ const configMaps = `${inDefault}/configmaps`
 function startWithFault(options: object, action: string, targets: string[], faultOptions = {}): Cluster {
   const cluster = new Cluster({ nodes: 0, ...options })
   cluster.request('POST', configMaps, { metadata: { name: 'read' } })
+  cluster.wait(2) // A controller's own ConfigMap would otherwise find the fault first.
   cluster.inject(action, targets, faultOptions)
   cluster.wait(10)
   return cluster

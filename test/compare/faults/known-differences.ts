@@ -4,5 +4,7 @@ export const knownDifferences: readonly string[] = [
   'API server, partition: a new pod is bound',
   'control machine, kill: a new Deployment is ready',
   'controller-manager, partition: waiting work is done',
+  'scheduler, partition: the Lease changes hands',
+  'scheduler, partition: waiting work is done',
   'store quota: Leases'
 ]

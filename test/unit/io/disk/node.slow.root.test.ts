@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { ClusterRuntime } from '../../../../lib/hosts/threads/index.js'
 import type { DiskProtocol } from '../../../../lib/io/disk/index.js'
 import type { DiskCondition, Outcome, Ref } from '../../../../lib/runtime/actor/index.js'
@@ -38,6 +39,8 @@ class HostDisk implements DiskHarness {
       await this.#runtime.killThread(address, 'power lost')
       await this.#runtime.cutPower([address])
     } else await this.#runtime.killActor(address, 'killed')
+    // The report of the exit can arrive after the reply.
+    while (this.#runtime.where.of(address) !== undefined) await sleep(1)
     await this.start()
   }
 

@@ -18,6 +18,11 @@ import { playgroundActors, webManifest } from '../playground/fixture-cluster.js'
 const replicas = { stores: 1, apiservers: 3, schedulers: 3 }
 const config = { ...defaultClusterConfig, ...playgroundClusterConfig, ...replicas, timing: 'quick' }
 const cast = { ...playgroundActors, machines: buildTopology(config, networkedEnvironment).machines }
+// Only a record from threads is incomplete, and there work has no price by default.
+const unpricedCast = {
+  ...cast,
+  machines: buildTopology(config, { ...networkedEnvironment, hasThreads: true }).machines
+}
 const service =
   'apiVersion: v1\nkind: Service\nmetadata: {name: web}\nspec: {selector: {app: web}, ports: [{port: 80}]}'
 const setup = `1000:apply:${encodeURIComponent(`${webManifest}---\n${service}`)}`
@@ -28,7 +33,7 @@ const stepsOf = (fromUs: number, stepUs: number, count: number): number[] =>
 const sampleTimesUs = [...stepsOf(scaleUs, 150, 100), ...stepsOf(2_600_000, 400_000, 48)]
 
 /** Runs a cluster in which a Deployment is scaled during a fault, and samples the caches of all actors. */
-function run(seed: number, before: string, after: string) {
+function run(seed: number, before: string, after: string, actors = cast) {
   const deeds = [setup, before, '2500:scale:deployments/default/web:7', after].filter(Boolean).join(',')
   const link = readLink(`seed=${seed}&deeds=${deeds}`)
   const history = new ClusterHistory()
@@ -43,14 +48,14 @@ function run(seed: number, before: string, after: string) {
   const playground = new Playground({
     seed,
     script: link.deeds,
-    cast,
+    cast: actors,
     record,
     onRejected: (_, reason) => t.fail(reason)
   })
   const samples = sampleTimesUs.map(us => {
     playground.run(us)
-    const actors = history.actorsAt(us).filter(({ state, address }) => state !== 'down' && !address.includes(':'))
-    const caches = actors.flatMap(({ address }) =>
+    const running = history.actorsAt(us).filter(({ state, address }) => state !== 'down' && !address.includes(':'))
+    const caches = running.flatMap(({ address }) =>
       (playground.inspect(address)?.caches ?? []).map(cache => ({
         ...cache,
         address,
@@ -135,7 +140,7 @@ for (const [index, [title, before, after, reason]] of cases.entries())
   })
 
 t.test('the picture claims nothing false from an incomplete record', t => {
-  const { history, records, samples } = run(20, '2000:cut:control-2', '6000:heal')
+  const { history, records, samples } = run(20, '2000:cut:control-2', '6000:heal', unpricedCast)
   const isRecent = record => record.what === 'message' && record.sentUs > scaleUs
   const gap = { what: 'gap', sinceUs: scaleUs, atUs: endUs, messages: 1 }
   const sampled = compare(
