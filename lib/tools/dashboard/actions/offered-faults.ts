@@ -22,7 +22,7 @@ function canTarget({ targetType, random }: FaultKind, targetKind: FaultTargetKin
 export const faultsFor = (targetKind: FaultTargetKind): FaultKind[] =>
   catalogue.filter(kind => kind.endsFaults !== true && canTarget(kind, targetKind))
 
-/** Of the faults that an API server offers, a flood goes to that server, and the others to all of them. */
+/** A flood goes to the selected API server, whereas the other faults of the API apply to all servers. */
 export const targetOfFault = (
   { targetType }: FaultKind,
   targetKind: FaultTargetKind,
