@@ -112,7 +112,6 @@ export const kubeProxy: Actor<KubeProxyProtocol, KubeProxyArgs, KubeProxyState, 
   scrape: ({ services }) => proxyMetrics(services.changeCounts),
   timers: { sync: (_ctx, { sync }) => sync.advance() },
   delays: (_ctx, { sync }) => sync.delays(),
-  // The rules are computed once for each batch of watch events.
   settled(_ctx, { services, sync, healthServer }) {
     if (!services.hasChanges || !services.isSynced) return
     const changes = services.takeChanges()

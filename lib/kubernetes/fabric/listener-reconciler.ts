@@ -102,7 +102,7 @@ export class ListenerReconciler {
   #computeDesired(): Map<string, ServiceListener> {
     const { nodes, fixedAddresses } = this.#dependencies
     const { api, page } = fixedAddresses()
-    const desired = this.#gate.merge(nodes.all.flatMap(({ rules }) => rules.listListeners()))
+    const desired = this.#gate.merge(nodes.listeners.list())
     for (const address of [api?.listen, api?.advertised, page?.listen]) {
       if (address === undefined) continue
       const portOptions = address === api?.advertised ? { promised: false, mayMove: false } : { promised: true }

@@ -4,6 +4,7 @@ import type { SocketAddress } from '../../io/sockets/index.js'
 import { type Context, type Flow, machineOf, type Ref, sleep } from '../../runtime/actor/index.js'
 import { prefixOf } from '../network/index.js'
 import type { ProxyMode, ServiceListener } from '../proxy/index.js'
+import { ReportedListeners } from './reported-listeners.js'
 import { RuleTable } from './rule-table.js'
 
 /** The messages that the fabric sends to a kube-proxy. They are documented in actors/kube-proxy.ts. */
@@ -26,9 +27,12 @@ export interface FabricNode extends NodeSpec {
 const requestIntervalMs = 5_000
 
 export class FabricNodes {
+  readonly listeners = new ReportedListeners()
   readonly #ctx: Context<unknown>
   readonly #mode: ProxyMode
   #nodes: readonly FabricNode[] = []
+  #byProxy: ReadonlyMap<string, FabricNode> = new Map()
+  #byPrefix: ReadonlyMap<string | undefined, FabricNode> = new Map()
 
   constructor(ctx: Context<unknown>, mode: ProxyMode = 'iptables') {
     this.#ctx = ctx
@@ -40,20 +44,24 @@ export class FabricNodes {
   }
 
   replace(nodes: readonly NodeSpec[]): void {
+    const before = this.#nodes
     this.#nodes = nodes.map(node => {
-      const rules = this.rulesOf(node.proxy) ?? new RuleTable(this.#mode, this.#ctx.random)
+      const rules = this.rulesOf(node.proxy) ?? new RuleTable(this.#mode, this.#ctx.random, this.listeners)
       return { ...node, name: machineOf(node.proxy), rules }
     })
+    this.#byProxy = new Map(this.#nodes.map(node => [node.proxy, node]))
+    this.#byPrefix = new Map(this.#nodes.map(node => [node.prefix, node]))
+    for (const { proxy, rules } of before) if (!this.#byProxy.has(proxy)) rules.withdrawListeners()
     this.#ctx.run(this.#requestMissingRules(this.#nodes))
   }
 
   rulesOf(proxy: string): RuleTable | undefined {
-    return this.#nodes.find(node => node.proxy === proxy)?.rules
+    return this.#byProxy.get(proxy)?.rules
   }
 
   /** Finds a node by its own address, or by the address of one of its pods. */
   findByAddress(address: string): FabricNode | undefined {
-    return this.#nodes.find(({ prefix }) => prefix === prefixOf(address))
+    return this.#byPrefix.get(prefixOf(address))
   }
 
   /** A kube-proxy may have written before the fabric knew its node, or to an earlier incarnation of the fabric. */

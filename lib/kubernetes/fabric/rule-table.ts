@@ -9,6 +9,7 @@ import {
   type ServiceListener
 } from '../proxy/index.js'
 import type { ConnectionRoute } from './connection-route.js'
+import type { ReportedListeners } from './reported-listeners.js'
 
 export interface NodeRuleWrite extends RuleWrite {
   /** The revision up to which the kube-proxy knows which Services exist. */
@@ -26,9 +27,11 @@ export class RuleTable {
   readonly #balancer: Balancer
   readonly #byName = new Map<string, Required<RuleLookup>>()
   readonly #byService = new Map<string, readonly ProxyRule[]>()
+  readonly #reported: ReportedListeners
   #revision: number | undefined
 
-  constructor(mode: ProxyMode, random: () => number) {
+  constructor(mode: ProxyMode, random: () => number, reported: ReportedListeners) {
+    this.#reported = reported
     this.#balancer = new Balancer(mode, random)
   }
 
@@ -36,16 +39,25 @@ export class RuleTable {
     return this.#revision !== undefined
   }
 
-  /** Returns whether the write changed the node's listeners. */
+  /** Returns whether the write changed the listeners of all nodes together. */
   write({ services, isComplete, revision }: NodeRuleWrite): boolean {
     const written = new Map(services)
-    const keys = new Set([...(isComplete ? this.#byService.keys() : []), ...written.keys()])
-    const describeListeners = (): string =>
-      JSON.stringify([...keys].flatMap(key => this.#byService.get(key) ?? []).flatMap(listenersOf))
-    const before = describeListeners()
+    const keys = [...new Set([...(isComplete ? this.#byService.keys() : []), ...written.keys()])]
+    const before = this.#listenersOf(keys)
     for (const key of keys) this.#replace(key, written.get(key)?.rules ?? [], written.get(key)?.revision ?? 0)
     this.#revision = revision
-    return describeListeners() !== before
+    return this.#reported.replace(before, this.#listenersOf(keys))
+  }
+
+  /** Call this when the node is removed. */
+  withdrawListeners(): void {
+    this.#reported.replace(this.#listenersOf([...this.#byService.keys()]), [])
+  }
+
+  #listenersOf(keys: readonly string[]): ServiceListener[] {
+    const listeners: ServiceListener[] = []
+    for (const key of keys) for (const rule of this.#byService.get(key) ?? []) listeners.push(...listenersOf(rule))
+    return listeners
   }
 
   #replace(key: string, rules: readonly ProxyRule[], revision: number): void {
@@ -67,10 +79,6 @@ export class RuleTable {
     const choice = this.#balancer.choose(rule, client, isInternal, nowMs)
     this.decisions.record(nowMs, client, rule, choice)
     return { endpoints: choice.endpoints, ...(choice.usesLeastConnections === true ? { isFewest: true } : {}) }
-  }
-
-  listListeners(): readonly ServiceListener[] {
-    return [...this.#byName.values()].flatMap(({ rule }) => listenersOf(rule))
   }
 }
 

@@ -4,6 +4,9 @@
 import type { Context, Delay } from '../../runtime/actor/index.js'
 import type { ServiceRules } from './service-routing-rules.js'
 
+/** Rules are computed only when they take effect, because a later change often replaces them before that. */
+export type RuleChanges = ReadonlyMap<string, () => ServiceRules>
+
 /** Both times are on the cluster clock. */
 export interface ProxyTiming {
   /** The shortest time between the end of a sync and the start of the next. */
@@ -20,8 +23,8 @@ export class RuleSync {
   readonly #onApplied: (keys: readonly string[]) => void
   readonly #applied = new Map<string, ServiceRules>()
   /** The changes that the running sync writes, and those that wait for the next one. */
-  #syncing = new Map<string, ServiceRules>()
-  #waiting = new Map<string, ServiceRules>()
+  #syncing = new Map<string, () => ServiceRules>()
+  #waiting = new Map<string, () => ServiceRules>()
   #phase: 'idle' | 'syncing' | 'resting' = 'idle'
 
   constructor(
@@ -41,7 +44,7 @@ export class RuleSync {
     return this.#applied
   }
 
-  update(changes: ReadonlyMap<string, ServiceRules>): void {
+  update(changes: RuleChanges): void {
     for (const [key, change] of changes) this.#waiting.set(key, change)
     if (this.#phase === 'idle') this.advance()
   }
@@ -73,9 +76,10 @@ export class RuleSync {
   }
 
   /** Applies the changes, and empties their map. */
-  #apply(changes: Map<string, ServiceRules>): void {
+  #apply(changes: Map<string, () => ServiceRules>): void {
     if (changes.size === 0) return
-    for (const [key, change] of changes) {
+    for (const [key, compute] of changes) {
+      const change = compute()
       if (change.rules.length > 0) this.#applied.set(key, change)
       else this.#applied.delete(key)
     }

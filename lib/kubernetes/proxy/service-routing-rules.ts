@@ -1,14 +1,9 @@
 // Pure functions that compute a Service's listeners and the endpoints of each, from the point of view of one node.
-//
-// Like kube-proxy, the rules use ready endpoints, or else those that are terminating but still serving. The traffic
-// policy Local restricts them to the node's own endpoints. For NodePorts it applies only to connections from outside or
-// from another node, because a connection from the node itself does not incur the extra hop that the policy avoids.
-// Topology hints apply if all ready endpoints have them and at least one is for this node or its zone.
 
 import type { Destination, Listener } from '../../io/sockets/index.js'
 import { familyOf, joinHostPort } from '../../runtime/std/index.js'
-import type { EndpointSlice, Service, ServicePort } from '../kinds/index.js'
-import { endpointAt } from '../network/index.js'
+import type { EndpointSlice, Service } from '../kinds/index.js'
+import { headlessLabel, selectEndpoints } from './endpoint-selection.js'
 
 export interface ProxyRule {
   readonly name: string // For example `TCP 127.9.0.10:80`.
@@ -61,7 +56,6 @@ export interface ProxyNodeView {
 
 export const serviceNameLabel = 'kubernetes.io/service-name'
 const otherProxyLabel = 'service.kubernetes.io/service-proxy-name'
-const headlessLabel = 'service.kubernetes.io/headless'
 const affinitySecondsDefault = 10_800
 /**
  * Limits the endpoints that a listener lists as `backends`, because every node reports each change of them to the
@@ -99,7 +93,7 @@ export function rulesOf(service: Service, slices: readonly EndpointSlice[], view
     if (port.protocol === 'SCTP') continue
     const byFamily = families.map(family => ({
       family,
-      ...selectEndpoints(service, candidatesOf(port, slices, family), view)
+      ...selectEndpoints(service, port, slices, family, view)
     }))
     const servicePort = `${metadata.namespace}/${metadata.name}:${port.name ?? ''}/${port.protocol ?? 'TCP'}`
     const add = (
@@ -146,19 +140,6 @@ export function rulesOf(service: Service, slices: readonly EndpointSlice[], view
   return rules
 }
 
-/** Returns all usable endpoints, and those that the Service's external and internal traffic policies allow. */
-function selectEndpoints({ spec }: Service, candidates: Candidate[], view: ProxyNodeView) {
-  const all = usableEndpoints(applyTopologyHints(candidates, view))
-  const onNode = candidates.filter(candidate => candidate.node === view.node)
-  const local = usableEndpoints(onNode)
-  return {
-    all,
-    isDraining: spec.externalTrafficPolicy === 'Local' && local.length > 0 && !onNode.some(({ ready }) => ready),
-    external: spec.externalTrafficPolicy === 'Local' ? local : all,
-    internal: spec.internalTrafficPolicy === 'Local' ? local : all
-  }
-}
-
 function backendsOf(
   external: readonly Destination[],
   internal: readonly Destination[]
@@ -167,70 +148,4 @@ function backendsOf(
   return backends.length > 0 && internal.length <= backendsMax && !backends.some(({ allowsHost }) => allowsHost)
     ? { backends }
     : {}
-}
-
-interface Candidate extends Destination {
-  readonly node: string | undefined
-  readonly forNodes: readonly string[]
-  readonly forZones: readonly string[]
-  readonly ready: boolean
-  readonly servesWhileTerminating: boolean
-}
-
-function candidatesOf(port: ServicePort, slices: readonly EndpointSlice[], family: string): Candidate[] {
-  // The map removes duplicates, because an endpoint that moves between slices is briefly in both.
-  const candidates = new Map<string, Candidate>()
-  for (const slice of slices) {
-    if (slice.addressType !== family || slice.metadata.labels?.[headlessLabel] !== undefined) continue
-    const found = slice.ports?.find(
-      ({ name, protocol }) => (name ?? '') === (port.name ?? '') && (protocol ?? 'TCP') === (port.protocol ?? 'TCP')
-    )
-    if (found?.port === undefined) continue
-    for (const { addresses, conditions, hints, nodeName, targetRef } of slice.endpoints ?? []) {
-      const address = addresses[0]
-      if (address === undefined) continue
-      const key = joinHostPort(address, found.port)
-      const candidate = {
-        ...endpointAt(address, found.port, targetRef),
-        node: nodeName,
-        forNodes: namesOf(hints?.forNodes),
-        forZones: namesOf(hints?.forZones),
-        ready: conditions?.ready !== false, // An unknown readiness counts as ready.
-        servesWhileTerminating: conditions?.serving === true && conditions.terminating === true
-      }
-      if (candidates.get(key)?.ready !== true) candidates.set(key, candidate)
-    }
-  }
-  return [...candidates.values()].sort((a, b) =>
-    a.address < b.address ? -1 : a.address > b.address ? 1 : a.port - b.port
-  )
-}
-
-const namesOf = (hints: readonly { readonly name: string }[] | undefined): readonly string[] =>
-  (hints ?? []).map(({ name }) => name)
-
-export const hasZoneHints = ({ endpoints }: EndpointSlice): boolean =>
-  endpoints?.some(({ hints }) => hints?.forZones !== undefined) === true
-
-/**
- * Returns the ready endpoints that are hinted for this node, or else for its zone. Returns all endpoints if a ready one
- * has no hints or none matches.
- */
-function applyTopologyHints(
-  candidates: readonly Candidate[],
-  { node, zone = '' }: ProxyNodeView
-): readonly Candidate[] {
-  const ready = candidates.filter(candidate => candidate.ready)
-  const hinted = (hintsOf: (candidate: Candidate) => readonly string[], name: string): readonly Candidate[] =>
-    ready.every(entry => hintsOf(entry).length > 0) ? ready.filter(entry => hintsOf(entry).includes(name)) : []
-  const forNode = hinted(({ forNodes }) => forNodes, node)
-  if (forNode.length > 0) return forNode
-  const forZone = hinted(({ forZones }) => forZones, zone)
-  return forZone.length > 0 ? forZone : candidates
-}
-
-function usableEndpoints(candidates: readonly Candidate[]): Destination[] {
-  const ready = candidates.filter(candidate => candidate.ready)
-  const chosen = ready.length > 0 ? ready : candidates.filter(candidate => candidate.servesWhileTerminating)
-  return chosen.map(({ address, port, allowsHost }) => ({ address, port, ...(allowsHost && { allowsHost }) }))
 }

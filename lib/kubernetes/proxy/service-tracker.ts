@@ -4,7 +4,9 @@
 import { type ApiClient, type ClientContext, Informer, resources } from '../client/index.js'
 import type { EndpointSlice, Node, Service } from '../kinds/index.js'
 import { serviceOf } from './cluster-dns.js'
-import { hasZoneHints, type ProxyNodeView, rulesOf, type ServiceRules } from './service-routing-rules.js'
+import { hasZoneHints, revisionOf } from './endpoint-selection.js'
+import type { RuleChanges } from './rule-sync.js'
+import { type ProxyNodeView, rulesOf, type ServiceRules } from './service-routing-rules.js'
 
 export class ServiceTracker {
   readonly #view: ProxyNodeView
@@ -79,8 +81,9 @@ export class ServiceTracker {
   }
 
   /** Returns the rules of the Services that have changed since the last call. */
-  takeChanges(): ReadonlyMap<string, ServiceRules> {
-    const changes = new Map([...this.#changed].map(([key, revision]) => [key, this.#computeRules(key, revision)]))
+  takeChanges(): RuleChanges {
+    const changes = new Map<string, () => ServiceRules>()
+    for (const [key, revision] of this.#changed) changes.set(key, this.#deferRules(key, revision))
     this.#changed.clear()
     this.#revision = Number(this.#services.resourceVersion)
     return changes
@@ -102,15 +105,18 @@ export class ServiceTracker {
     this.#changed.set(key, Math.max(this.#changed.get(key) ?? 0, revisionOf(object)))
   }
 
-  /** Returns the rules of a Service for this node. A deleted Service has none. */
-  #computeRules(key: string, eventRevision: number): ServiceRules {
-    const [service, slices] = [this.get(key), this.slicesOf(key)]
-    if (service === undefined) return { rules: [], revision: eventRevision }
-    const node = this.#ownNode.store.get(this.#view.node)
-    const rules = rulesOf(service, slices, { ...this.#view, zone: node && zoneOf(node) })
-    return { rules, revision: Math.max(eventRevision, ...[service, ...slices].map(revisionOf)) }
+  /** Returns a function that computes the rules of a Service as it is now. A deleted Service has none. */
+  #deferRules(key: string, eventRevision: number): () => ServiceRules {
+    const service = this.get(key)
+    if (service === undefined) return () => ({ rules: [], revision: eventRevision })
+    const slices = this.slicesOf(key)
+    const { node: name, nodeAddresses } = this.#view
+    const node = this.#ownNode.store.get(name)
+    return () => ({
+      rules: rulesOf(service, slices, { node: name, nodeAddresses, zone: node && zoneOf(node) }),
+      revision: Math.max(eventRevision, revisionOf(service), ...slices.map(revisionOf))
+    })
   }
 }
 
-const revisionOf = ({ metadata }: Service | EndpointSlice): number => Number(metadata.resourceVersion ?? 0)
 const zoneOf = ({ metadata }: Node): string | undefined => metadata.labels?.['topology.kubernetes.io/zone']

@@ -68,3 +68,23 @@ t.test('a Service port opens once one of its pods is listening, and stays open w
 t.test('an EndpointSlice with the headless label has no effect', async t => {
   t.strictSame(rules([local], {}, { 'service.kubernetes.io/headless': '' })[0].endpoints, [])
 })
+
+t.test('nodes share the endpoints of the same slices, but not those of other slices or policies', async t => {
+  const sliceOf = (resourceVersion, address, nodeName) => ({
+    metadata: { resourceVersion },
+    addressType: 'IPv4',
+    ports: [{ port: 8080 }],
+    endpoints: [{ addresses: [address], nodeName, targetRef: { kind: 'Pod' } }]
+  })
+  const [older, newer] = [sliceOf('1', local, 'worker-1'), sliceOf('2', remote, 'worker-2')]
+  const endpointsOf = (node, slices, spec = {}) =>
+    rulesOf({ metadata: {}, spec: { clusterIP: '10.96.0.5', ports: [{ port: 80 }], ...spec } }, slices, {
+      ...view,
+      node
+    })[0].endpoints
+  const addressesOf = (...args) => endpointsOf(...args).map(({ address }) => address)
+  t.equal(endpointsOf('worker-1', [older, newer]), endpointsOf('worker-2', [older, newer]))
+  t.strictSame(addressesOf('worker-1', [older, newer], { internalTrafficPolicy: 'Local' }), [local])
+  t.strictSame(addressesOf('worker-2', [older, newer], { internalTrafficPolicy: 'Local' }), [remote])
+  t.strictSame(addressesOf('worker-1', [newer]), [remote], 'the older slice has been deleted')
+})

@@ -150,7 +150,7 @@ t.test('a pending change is a delay that `settled()` skips at once', async t => 
   const sync = new RuleSync({ timer: () => undefined }, defaultProxyTiming, () => undefined)
   for (const revision of [1, 2]) {
     const rule = { name: 'web', endpoints: [{ address: `127.8.1.${revision}`, port: 80 }], endpointsInside: [] }
-    sync.update(new Map([['web', { rules: [rule], revision }]]))
+    sync.update(new Map([['web', () => ({ rules: [rule], revision })]]))
   }
   const state = () => [sync.applied.get('web')?.revision, sync.delays().map(({ inMs }) => inMs)]
   t.strictSame(state(), [undefined, [0]])
