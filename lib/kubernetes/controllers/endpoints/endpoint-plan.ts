@@ -8,7 +8,7 @@
 // This file also sets the hints for `spec.trafficDistribution` (upstream's endpointslice/trafficdist). Topology-aware
 // hints depend on all endpoints together, and are computed in `zone-hints.ts`.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
+import { addToMultimap, memoizeByObject } from '../../../runtime/std/index.js'
 import type { Endpoint, EndpointPort, EndpointSlice, Node, Pod, Service } from '../../kinds/index.js'
 import { isBeingDeleted, semanticEqual } from '../../object/index.js'
 import { compareText, isPodReady, isPodTerminal } from '../pods/pod-status-predicates.js'
@@ -123,6 +123,24 @@ function hintsOf(
   return hints.forZones === undefined && hints.forNodes === undefined ? undefined : hints
 }
 
+interface Backend {
+  readonly node: Node | undefined
+  readonly ports: readonly EndpointPort[]
+  readonly portsKey: string
+  readonly endpoint: Endpoint
+}
+
+/** A sync follows the change of a few pods, so the results for all others are kept. */
+const knownBackendsOf = memoizeByObject((_service: Service) => ({
+  IPv4: new WeakMap<Pod, Backend>(),
+  IPv6: new WeakMap<Pod, Backend>()
+}))
+
+function backendOf(service: Service, pod: Pod, node: Node | undefined, type: AddressType): Backend {
+  const ports = portsOf(service, pod)
+  return { node, ports, portsKey: portKey(ports), endpoint: endpointOf(service, pod, node, type) }
+}
+
 /**
  * Groups the endpoints of the selected pods by their ports. A pod whose node does not exist is skipped, unless the
  * Service sets `publishNotReadyAddresses`.
@@ -134,15 +152,21 @@ export function desiredEndpoints(
   type: AddressType
 ): EndpointGroup[] {
   const groups = new Map<string, { ports: readonly EndpointPort[]; endpoints: Endpoint[] }>()
-  for (const pod of [...pods].sort((a, b) => compareText(a.metadata.name, b.metadata.name))) {
-    if (!shouldPodBeInEndpoints(pod, true) || addressesOf(pod, type).length === 0) continue
+  const knownBackends = knownBackendsOf(service)[type]
+  for (const pod of pods.toSorted((a, b) => compareText(a.metadata.name, b.metadata.name))) {
+    if (!shouldPodBeInEndpoints(pod, true)) continue
     const node = nodeOf(pod.spec.nodeName ?? '')
     if (node === undefined && service.spec.publishNotReadyAddresses !== true) continue
-    const ports = portsOf(service, pod)
-    const key = portKey(ports)
-    const group = groups.get(key) ?? { ports, endpoints: [] }
-    groups.set(key, group)
-    group.endpoints.push(endpointOf(service, pod, node, type))
+    let backend = knownBackends.get(pod)
+    if (backend === undefined || backend.node !== node) {
+      backend = backendOf(service, pod, node, type)
+      knownBackends.set(pod, backend)
+    }
+    const { ports, portsKey, endpoint } = backend
+    if (endpoint.addresses.length === 0) continue
+    const group = groups.get(portsKey) ?? { ports, endpoints: [] }
+    groups.set(portsKey, group)
+    group.endpoints.push(endpoint)
   }
   return [...groups.values()]
 }
@@ -208,7 +232,7 @@ function planGroup(
       unassigned.delete(endpointKey(endpoint))
       endpoints.push(desired)
     }
-    return { slice, endpoints, changed: !semanticEqual(endpoints, slice.endpoints ?? []) }
+    return { slice, endpoints, changed: !hasEndpoints(slice, endpoints) }
   })
   const remaining = [...unassigned.values()]
   // To minimize writes, first fill the slices that must be updated anyway, and then the fullest of the others.
@@ -232,9 +256,19 @@ function planGroup(
   if (isPlaceholder && placeholder === undefined) plan.create.push(group)
 }
 
+/** The desired endpoints that each slice was last found to equal. */
+const matchedEndpoints = new WeakMap<EndpointSlice, readonly Endpoint[]>()
+
+function hasEndpoints(slice: EndpointSlice, desired: readonly Endpoint[]): boolean {
+  const isEqual = semanticEqual(desired, matchedEndpoints.get(slice) ?? slice.endpoints)
+  if (isEqual) matchedEndpoints.set(slice, [...desired])
+  return isEqual
+}
+
 /** An endpoint is identified by its pod's UID and its addresses. */
-const endpointKey = ({ addresses, targetRef }: Endpoint): string =>
-  `${targetRef?.uid ?? ''}/${[...addresses].sort().join(',')}`
+const endpointKey = memoizeByObject(
+  ({ addresses, targetRef }: Endpoint): string => `${targetRef?.uid ?? ''}/${addresses.toSorted().join(',')}`
+)
 
 const portKey = (ports: readonly EndpointPort[]): string =>
   [...ports]

@@ -6,17 +6,10 @@
 // are deleted by this controller, as upstream does.
 
 import type { Flow } from '../../../runtime/actor/index.js'
+import { memoizeByObject } from '../../../runtime/std/index.js'
 import { indexers, isNamespaceTerminating, resources } from '../../client/index.js'
 import type { Endpoint, EndpointSlice, Endpoints, Pod, Service } from '../../kinds/index.js'
-import {
-  controllerReference,
-  isBeingDeleted,
-  matchesLabels,
-  objectKey,
-  sameMap,
-  selectorOfMap,
-  semanticEqual
-} from '../../object/index.js'
+import { controllerReference, isBeingDeleted, objectKey, sameMap, semanticEqual } from '../../object/index.js'
 import {
   type ControllerDefinition,
   type ControllerScope,
@@ -70,6 +63,20 @@ export const endpointSliceController: ControllerDefinition = {
 const skipBackOffBaseMs = 1_000
 const skipBackOffMaxMs = 1_000_000
 
+const labelKeyOf = (namespace = '', [name, value]: readonly [string, string]): string => `${namespace}/${name}=${value}`
+const labelKeysOf = memoizeByObject(({ metadata }: Pod): readonly string[] =>
+  Object.entries(metadata.labels ?? {}).map(label => labelKeyOf(metadata.namespace, label))
+)
+const selectedLabelKeysOf = memoizeByObject(({ metadata, spec }: Service): readonly string[] =>
+  Object.entries(spec.selector ?? {}).map(label => labelKeyOf(metadata.namespace, label))
+)
+
+function selects(service: Service, pod: Pod): boolean {
+  const wanted = selectedLabelKeysOf(service)
+  const present = labelKeysOf(pod)
+  return wanted.length > 0 && wanted.every(key => present.includes(key))
+}
+
 class EndpointSliceController {
   readonly #scope: ControllerScope
   readonly #services
@@ -112,7 +119,7 @@ class EndpointSliceController {
       reconcile: key => this.#reconcileEndpoints(key)
     })
     this.#services = scope.informer({ resource: resources.services, indexers: { namespace: indexers.namespace } })
-    this.#pods = scope.informer({ resource: resources.pods, indexers: { namespace: indexers.namespace } })
+    this.#pods = scope.informer({ resource: resources.pods, indexers: { label: labelKeysOf } })
     this.#slices = scope.informer({ resource: resources.endpointSlices, indexers: { service: indexSliceByService } })
     this.#endpoints = scope.informer({ resource: resources.endpoints })
     this.#nodes = scope.informer({ resource: resources.nodes })
@@ -191,25 +198,16 @@ class EndpointSliceController {
 
   #podChanged(pod: Pod): void {
     for (const service of this.#services.store.byIndex('namespace', pod.metadata.namespace ?? '')) {
-      if (this.#selects(service, pod)) this.#enqueue(service)
+      if (selects(service, pod)) this.#enqueue(service)
     }
   }
 
-  #selects({ spec }: Service, pod: Pod): boolean {
-    const { selector } = spec
-    return (
-      selector !== undefined &&
-      Object.keys(selector).length > 0 &&
-      matchesLabels(selectorOfMap(selector), pod.metadata.labels)
-    )
-  }
-
   #selectPods(service: Service): Pod[] | undefined {
-    const { selector, type } = service.spec
-    if (type === 'ExternalName' || selector === undefined || Object.keys(selector).length === 0) return undefined
-    return this.#pods.store
-      .byIndex('namespace', service.metadata.namespace ?? '')
-      .filter(pod => this.#selects(service, pod))
+    const keys = selectedLabelKeysOf(service)
+    if (service.spec.type === 'ExternalName' || keys.length === 0) return undefined
+    const candidates = keys.map(key => this.#pods.store.byIndex('label', key))
+    const fewest = candidates.reduce((a, b) => (b.length < a.length ? b : a))
+    return keys.length === 1 ? fewest : fewest.filter(pod => selects(service, pod))
   }
 
   // Slices ------------------------------------------------------------------------------------------
@@ -376,7 +374,7 @@ class EndpointSliceController {
     const desired = { ...rest, metadata: { ...metadata, annotations } }
     const result = yield* existing === undefined
       ? client.create(resources.endpoints, desired)
-      : client.update(resources.endpoints, desired)
+      : client.update(resources.endpoints, desired, { responseFields: [] })
     if (result.ok || isNamespaceTerminating(result.error)) return 'done'
     const [reason, action] =
       existing === undefined

@@ -1,6 +1,7 @@
 // Pure functions that build the subsets of a Service's legacy Endpoints object, which group ready and unready addresses
 // by port.
 
+import { memoizeByObject } from '../../../runtime/std/index.js'
 import type { EndpointAddress, EndpointSubset, Pod, Service } from '../../kinds/index.js'
 import { compareText, isPodReady } from '../pods/pod-status-predicates.js'
 import { addressesOf, addressTypesOf, portsOf, shouldPodBeInEndpoints } from './endpoint-plan.js'
@@ -37,7 +38,7 @@ export function endpointSubsets(
   for (const entry of entries) {
     if (retained?.has(entry) === false) continue
     for (const port of entry.ports) {
-      const key = JSON.stringify(port) ?? ''
+      const key = port === undefined ? '' : portKeyOf(port)
       const group = byPort.get(key)
       if (group === undefined) byPort.set(key, { port, entries: [entry] })
       else group.entries.push(entry)
@@ -55,27 +56,32 @@ export function endpointSubsets(
 
 /** Returns one entry for each eligible pod, sorted by IP address. */
 function entriesOf(service: Service, pods: readonly Pod[]): AddressEntry[] {
-  const publishesNotReady = service.spec.publishNotReadyAddresses === true
-  const family = addressTypesOf(service)[0] ?? 'IPv4'
-  const isPortless = (service.spec.ports ?? []).length === 0
-  const entries: AddressEntry[] = []
-  for (const pod of pods) {
-    const ip = addressesOf(pod, family)[0]
-    if (!shouldPodBeInEndpoints(pod, publishesNotReady) || ip === undefined) continue
-    const ports = portsOf(service, pod).map(
-      ({ name = '', ...rest }) => ({ ...(name === '' ? {} : { name }), ...rest }) as SubsetPort
-    )
-    if (ports.length === 0 && !isPortless) continue
-    entries.push({
-      address: addressOf(service, pod, ip),
-      ready: publishesNotReady || isPodReady(pod),
-      ports: isPortless ? [undefined] : ports
-    })
-  }
+  const entries = pods.map(entryFinderOf(service)).filter(entry => entry !== undefined)
   return entries.sort(
     (a, b) => compareText(a.address.ip, b.address.ip) || compareText(a.address.targetRef?.uid, b.address.targetRef?.uid)
   )
 }
+
+/** A sync follows the change of a few pods, so the entries of all others are kept. */
+const entryFinderOf = memoizeByObject((service: Service) => memoizeByObject((pod: Pod) => entryOf(service, pod)))
+
+function entryOf(service: Service, pod: Pod): AddressEntry | undefined {
+  const publishesNotReady = service.spec.publishNotReadyAddresses === true
+  const isPortless = (service.spec.ports ?? []).length === 0
+  const ip = addressesOf(pod, addressTypesOf(service)[0] ?? 'IPv4')[0]
+  if (!shouldPodBeInEndpoints(pod, publishesNotReady) || ip === undefined) return undefined
+  const ports = portsOf(service, pod).map(
+    ({ name = '', ...rest }) => ({ ...(name === '' ? {} : { name }), ...rest }) as SubsetPort
+  )
+  if (ports.length === 0 && !isPortless) return undefined
+  return {
+    address: addressOf(service, pod, ip),
+    ready: publishesNotReady || isPodReady(pod),
+    ports: isPortless ? [undefined] : ports
+  }
+}
+
+const portKeyOf = memoizeByObject((port: SubsetPort): string => JSON.stringify(port))
 
 function subsetOf(entries: readonly AddressEntry[]): EndpointSubset {
   const ready = entries.filter(entry => entry.ready).map(({ address }) => address)

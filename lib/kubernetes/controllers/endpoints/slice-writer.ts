@@ -59,11 +59,9 @@ export function* writeSlices(
     errors.push(`failed to create EndpointSlice for Service ${namespace}/${service}: ${result.error.message}`)
   }
   for (const [name, { endpoints = [], ports = [], ...slice }] of updates) {
-    const result = yield* client.update(resources.endpointSlices, {
-      ...slice,
-      ...omitEmptyLists({ endpoints, ports }),
-      metadata: { ...slice.metadata, ...sharedMetadata(slice.metadata.annotations) }
-    })
+    const metadata = { ...slice.metadata, ...sharedMetadata(slice.metadata.annotations) }
+    const updated = { ...slice, ...omitEmptyLists({ endpoints, ports }), metadata }
+    const result = yield* client.update(resources.endpointSlices, updated, { responseFields: [] })
     if (!result.ok)
       errors.push(`failed to update ${name} EndpointSlice for Service ${namespace}/${service}: ${result.error.message}`)
   }

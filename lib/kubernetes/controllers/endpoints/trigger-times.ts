@@ -9,27 +9,43 @@ import { findCondition, objectKey } from '../../object/index.js'
 
 export const triggerTimeAnnotation = 'endpoints.kubernetes.io/last-change-trigger-time'
 
+const readinessTimeOf = (pod: Pod | undefined): string =>
+  findCondition(pod?.status?.conditions, 'Ready')?.lastTransitionTime ?? ''
+
+interface SeenState {
+  creationTime: string
+  /** The keys are the pods' names. */
+  readonly pods: Map<string | undefined, Pod>
+}
+
 export class TriggerTimeTracker {
-  // The last seen times for each Service. The inner map is keyed by pod name, with '' for the Service itself. UTC
-  // timestamps can be compared as strings.
-  readonly #timesByService = new Map<string, ReadonlyMap<string, string>>()
+  readonly #seenByService = new Map<string, SeenState>()
 
   /** Returns the trigger time for this sync, or undefined if no tracked timestamp has changed. */
   computeTriggerTime({ metadata }: Service, pods: readonly Pod[]): string | undefined {
-    const previous = this.#timesByService.get(objectKey(metadata))
-    const times = new Map([['', metadata.creationTimestamp ?? '']])
-    for (const pod of pods)
-      times.set(pod.metadata.name ?? '', findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime ?? '')
-    this.#timesByService.set(objectKey(metadata), times)
-    if (previous === undefined) return metadata.creationTimestamp
-    let earliest: string | undefined
-    for (const [name, time] of times)
-      if (time > (previous.get(name) ?? '') && (earliest === undefined || time < earliest)) earliest = time
-    return earliest
+    const key = objectKey(metadata)
+    const creationTime = metadata.creationTimestamp ?? ''
+    const isFirst = !this.#seenByService.has(key)
+    const seen = this.#seenByService.get(key) ?? { creationTime, pods: new Map() }
+    this.#seenByService.set(key, seen)
+    // UTC timestamps can be compared as strings.
+    const times = creationTime > seen.creationTime ? [creationTime] : []
+    seen.creationTime = creationTime
+    for (const pod of pods) {
+      const old = seen.pods.get(pod.metadata.name)
+      if (old === pod) continue
+      seen.pods.set(pod.metadata.name, pod)
+      if (readinessTimeOf(pod) > readinessTimeOf(old)) times.push(readinessTimeOf(pod))
+    }
+    if (seen.pods.size > pods.length) {
+      const names = new Set(pods.map(pod => pod.metadata.name))
+      for (const name of seen.pods.keys()) if (!names.has(name)) seen.pods.delete(name)
+    }
+    return isFirst ? metadata.creationTimestamp : times.sort()[0]
   }
 
   forget(key: string): void {
-    this.#timesByService.delete(key)
+    this.#seenByService.delete(key)
   }
 }
 
