@@ -29,6 +29,9 @@ interface Target {
   readonly holdable: readonly ComponentInfo[]
 }
 
+/** With a `machine`, the list may leave out the other nodes. */
+type ComponentLister = (machine?: string) => readonly ComponentInfo[]
+
 const machineStartMs = 500
 /**
  * A supervisor may start an actor while the command to hold it is in flight, so the host checks again after these
@@ -39,22 +42,22 @@ const recheckDelaysMs = [1, 3, 6, 12, 25, 50]
 export class SimulatedComponentFaults {
   readonly #world: World
   readonly #client: SimClient
-  readonly #listComponents: () => readonly ComponentInfo[]
+  readonly #listComponents: ComponentLister
   /** The components of each machine that was killed and is starting again. */
   readonly #booting = new Set<readonly ComponentInfo[]>()
   #conditions = emptyConditions()
   #lastSent: ComponentConditions = {} // The conditions that were last sent to the supervisors.
   #pauses = noPauses
 
-  constructor(world: World, client: SimClient, all: () => readonly ComponentInfo[]) {
+  constructor(world: World, client: SimClient, all: ComponentLister) {
     this.#world = world
     this.#client = client
     this.#listComponents = all
   }
 
   /** An actor that died while paused is reported as paused, because it does not restart until the pause ends. */
-  all(): readonly ComponentInfo[] {
-    return this.#listComponents().map(component => {
+  all(machine?: string): readonly ComponentInfo[] {
+    return this.#listComponents(machine).map(component => {
       const { isPaused, isDown } = this.#conditions.parts[component.address] ?? {}
       return component.state === 'down' && isPaused === true && isDown !== true
         ? { ...component, state: 'paused' }
@@ -138,7 +141,7 @@ export class SimulatedComponentFaults {
 
   /** For a controller that has not been started yet, returns the manager that can start it now, if any. */
   managerToStart(name: string): string | undefined {
-    const all = this.#listComponents()
+    const all = this.#listComponents(machineOf(name))
     const manager = all.find(
       ({ address, state, leads }) => address === name && state === 'not started' && leads === true
     )?.manager
@@ -181,7 +184,7 @@ export class SimulatedComponentFaults {
   }
 
   #resolveTarget(name: string): Target {
-    const all = this.all()
+    const all = this.all(machineOf(name))
     const kind = name === machineOf(name) ? 'machine' : all.some(({ thread }) => thread === name) ? 'thread' : 'actor'
     const parts = all.filter(({ address, thread, manager }) =>
       [machineOf(address), thread, address, manager].includes(name)

@@ -90,7 +90,9 @@ export class SimulatedHost implements FaultHost {
   constructor(options: SimulatedHostOptions) {
     const { world, client, powerOff } = options
     this.#options = options
-    this.#components = new SimulatedComponentFaults(world, client, () => componentsOf(world, options.spec))
+    this.#components = new SimulatedComponentFaults(world, client, machine =>
+      componentsOf(world, options.spec, machine)
+    )
     this.#rules = new SimulatedApiRules(world, client, this.#machines)
     this.#kubelets = new KubeletConditions({
       // A node's shutdown belongs to the cluster, so it continues during an advance.

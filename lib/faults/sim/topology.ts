@@ -9,19 +9,27 @@ import type { PlannedMachine, SimulatedClusterSpec } from './cluster-spec.js'
 const managerRole = 'controller-manager'
 const electedRoles = ['store', 'scheduler', managerRole]
 
-export const machinesOf = (machines: readonly PlannedMachine[], isGone: (machine: string) => boolean): MachineInfo[] =>
-  machines.map(({ name, zone, hasDisk, children }) => ({
-    name,
-    isNode: children.some(({ actor }) => actor === 'kubelet'),
-    ...(zone !== undefined && { zone }),
-    ...(hasDisk === true && { hasDisk }),
-    ...(isGone(name) && { isGone: true })
-  }))
+const isNode = ({ children }: PlannedMachine): boolean => children.some(({ actor }) => actor === 'kubelet')
 
+export const machinesOf = (machines: readonly PlannedMachine[], isGone: (machine: string) => boolean): MachineInfo[] =>
+  machines.map(machine => {
+    const { name, zone, hasDisk } = machine
+    return {
+      name,
+      isNode: isNode(machine),
+      ...(zone !== undefined && { zone }),
+      ...(hasDisk === true && { hasDisk }),
+      ...(isGone(name) && { isGone: true })
+    }
+  })
+
+/** With `onlyNode`, the other nodes are left out. The control plane stays, because it decides who leads. */
 export function componentsOf(
   world: World,
-  { machines, controllersOf }: Pick<SimulatedClusterSpec, 'machines' | 'controllersOf'>
+  { machines: planned, controllersOf }: Pick<SimulatedClusterSpec, 'machines' | 'controllersOf'>,
+  onlyNode?: string
 ): ComponentInfo[] {
+  const machines = planned.filter(machine => onlyNode === undefined || machine.name === onlyNode || !isNode(machine))
   const threads = machines.flatMap(({ name }) => [...(world.findMachine(name)?.threads.values() ?? [])])
   const actors = new Map<string, ActorMetrics>()
   for (const { dispatcher } of threads)
