@@ -3,10 +3,11 @@
 //
 // For a condition on API objects, `always` checks every change. This includes changes made while the API was
 // unreachable, unless the watch cannot be resumed and the objects must be listed again. All other checks poll every
-// `pollIntervalMs`, so they can miss shorter states.
+// `pollIntervalMs`, so they can miss shorter states. Many objects are listed again only once a watch shows the
+// expected result.
 
 import { type ApiResult, isExpired } from '../../../kubernetes/client/index.js'
-import { objectKey } from '../../../kubernetes/object/index.js'
+import type { TracedObject } from '../../../runtime/trace/index.js'
 import { describeApiError, type ExperimentApiClient, type ListedObjects, listPath } from './api-client.js'
 import {
   awaitResult,
@@ -24,11 +25,18 @@ import {
   evaluateCondition,
   type ObjectSelection
 } from './expected-condition.js'
+import { FollowedObjects } from './followed-objects.js'
 
-/** `revision` is that of the change that has led to these items. It is absent after a list. */
-type Evaluate = (items: readonly ConditionItem[], revision?: number) => ConditionResult
+/** `revision` is that of the change that has led to these objects. It is absent after a list. */
+type Evaluate = (objects: FollowedObjects, revision?: number) => ConditionResult
+
+/** A watch goes on for as long as its result holds. */
+export const keepWatching: ConditionResult = { holds: true, text: '' }
+const stopWatching: ConditionResult = { holds: false, text: '' }
 
 const pollIntervalMs = 100
+/** Above this size, lists cost more than a watch, although that gets every change. */
+const polledObjectsMax = 50
 /** Watches are short, so that a watch on an unresponsive apiserver is soon replaced. */
 const watchSeconds = 1
 const watchTimeoutMs = 3_000
@@ -54,6 +62,33 @@ export class ConditionObserver {
     return list.ok ? list.value.items : describeApiError(list.error)
   }
 
+  /** Waits until a consistent read finds that the condition's `holds` equals `expected`, or the time is up. */
+  *waitFor(condition: ExperimentCondition, expected: boolean, forMs: number): Task<ConditionResult> {
+    const { of: selection } = condition
+    if ('parts' in selection) return yield* this.pollUntil(() => this.check(condition), expected, forMs)
+    let failedAtMs: number | undefined
+    for (const isOver = startDeadline(this.#host, forMs); ;) {
+      const beganMs = this.#host.nowMs()
+      const list = yield* this.#client.list(selection)
+      const result = list.ok
+        ? evaluateCondition(condition, list.value.items)
+        : { holds: false, text: describeApiError(list.error) }
+      if (result.holds === expected || isOver()) return { ...result, failedAtMs }
+      failedAtMs = beganMs
+      if (!list.ok || list.value.items.length <= polledObjectsMax) {
+        yield* sleep(this.#host, pollIntervalMs)
+        continue
+      }
+      let hasFailed = false
+      const evaluate: Evaluate = objects => (objects.satisfy(condition) === expected ? stopWatching : keepWatching)
+      const onFailure = (): void => {
+        hasFailed = true
+      }
+      const watch = this.#watchChanges(evaluate, selection, list, isOver, onFailure)
+      while (!isOver() && !hasFailed && watch.next().done !== true) yield
+    }
+  }
+
   /** Polls until the result's `holds` equals `expected`, or the time is up. */
   *pollUntil(check: () => Task<ConditionResult>, expected: boolean, forMs: number): Task<ConditionResult> {
     let failedAtMs: number | undefined
@@ -72,7 +107,9 @@ export class ConditionObserver {
   *always(condition: ExperimentCondition, isFinished: () => boolean): Task<Task<ConditionResult>> {
     const { of: selection } = condition
     if ('parts' in selection) return this.#poll(condition, isFinished)
-    return yield* this.follow(selection, items => evaluateCondition(condition, items), isFinished)
+    const evaluate: Evaluate = objects =>
+      objects.satisfy(condition) ? keepWatching : evaluateCondition(condition, objects.list())
+    return yield* this.follow(selection, evaluate, isFinished)
   }
 
   /** Like `always`, but passes the selected objects to `evaluate` at first and after every change. */
@@ -93,34 +130,35 @@ export class ConditionObserver {
     evaluate: Evaluate,
     selection: ObjectSelection,
     first: ApiResult<ListedObjects>,
-    isFinished: () => boolean
+    isFinished: () => boolean,
+    onFailure?: () => void
   ): Task<ConditionResult> {
     const resource = yield* this.#client.resolveResource(selection)
-    let items: Map<string, ConditionItem> | undefined
+    let objects: FollowedObjects | undefined
     let [revision, changes] = ['', 0]
-    let result: ConditionResult = { holds: true, text: '' }
+    let result = keepWatching
     for (let isLast = false; result.holds && !isLast;) {
       if (revision === '') {
-        const list: ApiResult<ListedObjects> = items === undefined ? first : yield* this.#client.list(selection)
+        const list: ApiResult<ListedObjects> = objects === undefined ? first : yield* this.#client.list(selection)
         if (!list.ok) {
           yield* sleep(this.#host, pollIntervalMs)
           continue
         }
-        items = new Map(list.value.items.map(item => [objectKey(item.metadata), item]))
+        objects = new FollowedObjects(list.value.items)
         revision = list.value.revision
-        result = evaluate(list.value.items)
+        result = evaluate(objects)
       }
       const wasFinished = isFinished()
       const query = { watch: true, resourceVersion: revision, allowWatchBookmarks: true, timeoutSeconds: watchSeconds }
       const watch = this.#host.watch(listPath(resource, selection, query), watchTimeoutMs, ({ type, object }) => {
         revision = type === 'ERROR' ? '' : (object.metadata.resourceVersion ?? '')
-        if (type === 'ERROR' || type === 'BOOKMARK' || !result.holds || items === undefined) return
-        if (type === 'DELETED') items.delete(objectKey(object.metadata))
-        else items.set(objectKey(object.metadata), object)
+        if (type === 'ERROR' || type === 'BOOKMARK' || !result.holds || objects === undefined) return
+        objects.update(object as TracedObject, type === 'DELETED')
         changes++
-        result = evaluate([...items.values()], Number(revision))
+        result = evaluate(objects, Number(revision))
       })
       while (!watch.done && result.holds) yield
+      if (watch.value?.ok === false) onFailure?.()
       if (watch.value?.ok === false && isExpired(watch.value.error)) revision = ''
       if (watch.value?.ok === false) yield* sleep(this.#host, pollIntervalMs)
       else isLast = wasFinished && revision !== ''

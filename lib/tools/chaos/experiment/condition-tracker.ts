@@ -3,11 +3,9 @@
 
 import type { ActorFacts } from '../../../runtime/actor/index.js'
 import type { ExperimentHost, Task } from './cluster-interface.js'
-import type { ConditionObserver } from './condition-observer.js'
-import { type ConditionResult, type ExperimentCondition, evaluateCondition } from './expected-condition.js'
-
-/** A watch goes on for as long as its result holds. */
-export const keepWatching: ConditionResult = { holds: true, text: '' }
+import { type ConditionObserver, keepWatching } from './condition-observer.js'
+import type { ConditionResult, ExperimentCondition } from './expected-condition.js'
+import type { FollowedObjects } from './followed-objects.js'
 
 /** Returns the facts that a condition on components can test. */
 const standingOf = (facts: ActorFacts | undefined): string =>
@@ -33,8 +31,8 @@ export class ConditionTracker {
       this.#record((yield* this.#observer.check(this.#condition)).holds, this.#host.nowMs())
       return this.#followComponents()
     }
-    const evaluate = (items: readonly object[], revision = 0): ConditionResult => {
-      const { holds } = evaluateCondition(this.#condition, items)
+    const evaluate = (objects: FollowedObjects, revision = 0): ConditionResult => {
+      const holds = objects.satisfy(this.#condition)
       this.#record(holds, this.#host.storedAtMs?.(revision) ?? this.#host.nowMs())
       return keepWatching
     }

@@ -67,7 +67,8 @@ export class DiagnosisRecorder {
       holds: this.#pods.record(this.#pods.isEmpty ? -1 : elapsedMs(), pods as readonly Pod[]),
       text: fullMessage
     })
-    if (host.followPods === undefined) return yield* observer.follow(selectAll('pods'), record, isFinished)
+    if (host.followPods === undefined)
+      return yield* observer.follow(selectAll('pods'), pods => record(pods.list()), isFinished)
     record(host.followPods((pod, isDeleted) => this.#pods.recordChange(elapsedMs(), pod, isDeleted)))
     return undefined
   }

@@ -184,17 +184,18 @@ function secretTest(name: string, path: JsonPath, value: unknown, shouldMatch: b
   }
 }
 
-export function evaluateCondition(
-  { of, tests, count }: ExperimentCondition,
-  items: readonly ConditionItem[]
-): ConditionResult {
+export const holdsWith = ({ count }: ExperimentCondition, passingCount: number, itemCount: number): boolean =>
+  isBounded(count) ? isWithin(passingCount, count) : passingCount > 0 && passingCount === itemCount
+
+export function evaluateCondition(condition: ExperimentCondition, items: readonly ConditionItem[]): ConditionResult {
+  const { of, tests, count } = condition
   const results = items.map(item => ({
     name: nameOf(item),
     why: tests.map(test => test.failure(item)).find(reason => reason !== undefined)
   }))
   const passing = results.filter(({ why: reason }) => reason === undefined).map(({ name }) => name)
   const failing = results.flatMap(({ name, why: reason }) => (reason === undefined ? [] : [`${name}: ${reason}`]))
-  const holds = isBounded(count) ? isWithin(passing.length, count) : passing.length > 0 && failing.length === 0
+  const holds = holdsWith(condition, passing.length, items.length)
   if (items.length === 0) return { holds, text: 'none found' }
   const noun = 'parts' in of ? 'component' : 'object'
   const ratioText = `${passing.length} of ${formatCount(items.length, noun)} ${passing.length === 1 ? 'matches' : 'match'}`

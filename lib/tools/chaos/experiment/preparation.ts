@@ -97,7 +97,7 @@ export function* prepare(experiment: Experiment, context: ExperimentContext, war
     if (!holds) yield* rejectUnready(text, manifest.path)
   }
   for (const { condition, path } of experiment.ready) {
-    const { holds, text } = yield* observer.pollUntil(() => observer.check(condition), true, experiment.readyWithinMs)
+    const { holds, text } = yield* observer.waitFor(condition, true, experiment.readyWithinMs)
     if (!holds) yield* rejectUnready(text, path)
   }
   // A pod without a readiness probe is ready before it listens, and the nodes' rules follow a moment later.

@@ -369,10 +369,7 @@ export class ExperimentRun {
     const hasFinalChecks = this.#experiment.isStudy !== true || this.#hasFinalChecks
     while (isComplete && hasFinalChecks && host.nowMs() < executor.lastActionMs + statusLagMs) yield
     const assertions = this.#experiment.eventually.map(assertion =>
-      this.#recordCheck(
-        assertion,
-        observer.pollUntil(() => observer.check(assertion.condition), true, assertion.withinMs)
-      )
+      this.#recordCheck(assertion, observer.waitFor(assertion.condition, true, assertion.withinMs))
     )
     const withinMs = Math.max(
       withinMsDefault,

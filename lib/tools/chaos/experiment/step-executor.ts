@@ -252,9 +252,9 @@ export class StepExecutor {
         for (const isOver = startDeadline(host, step.forMs + step.jitterMs * this.#random()); !isOver();) yield
         return passed()
       case 'wait':
-        return yield* observer.pollUntil(() => observer.check(step.condition), true, step.withinMs)
+        return yield* observer.waitFor(step.condition, true, step.withinMs)
       case 'expect':
-        return yield* observer.pollUntil(() => observer.check(step.condition), false, step.forMs)
+        return yield* observer.waitFor(step.condition, false, step.forMs)
       case 'clock':
         yield* this.clockSteps.advance(step.byMs, step.path)
         return passed()

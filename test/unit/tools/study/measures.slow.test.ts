@@ -80,3 +80,30 @@ t.test('with the flags of leader election, a standby takes over only at one of i
   )
   t.ok(valuesMs.every(ms => ms > 3_000 && ms < 13_900))
 })
+
+t.test('a wait on many objects ends with the last change, and lists them only before and after', async t => {
+  const records = []
+  const { experiment } = read(`cluster: { nodes: 2, stores: 1 }
+steps:
+  - apply:
+      apiVersion: apps/v1
+      kind: ReplicaSet
+      metadata: { name: web }
+      spec:
+        replicas: 120
+        selector: { matchLabels: { app: web } }
+        template: { metadata: { labels: { app: web } }, spec: { containers: [{ name: web, image: nginx }] } }
+  - wait: 3s
+  - { name: pods, wait: { get: pods, selector: app=web, condition: Ready, count: 120 } }
+  - { expect: { get: pods, selector: app=web, condition: Ready }, for: 3s }
+  - { wait: { get: pods, selector: app=web, count: 0 }, within: 5s }`).variants[0]
+  const { checks, startedMs } = await runInSimulator(experiment, { seed: 1, record: record => records.push(record) })
+  const [, , waited, expected, timedOut] = checks
+  const lastReadyUs = records.findLast(({ what, object }) => what === 'object' && object?.kind === 'Pod').atUs
+  const lateMs = startedMs + waited.atMs + waited.tookMs - lastReadyUs / 1000
+  t.ok(lateMs >= 0 && lateMs < 100, `the wait ends ${lateMs} ms after the last pod is ready`)
+  t.hasStrict([waited, expected, timedOut], [{ result: 'passed' }, { result: 'passed' }, { result: 'failed' }])
+  t.match(timedOut.detail, '120 of 120 objects match')
+  const lists = records.filter(({ kind, text }) => kind === 'ask' && /labelSelector=app/.test(text ?? ''))
+  t.ok(lists.length > 0 && lists.length <= 6, `${lists.length} lists`)
+})
