@@ -29,6 +29,10 @@ export async function validateCluster(experiment: Experiment): Promise<ClusterOp
   }
 }
 
+/** The simulator's nodes run no containers, so there can be more of them. */
+export const validateSimulatedCluster = (experiment: Experiment): Promise<unknown> =>
+  validateCluster({ ...experiment, cluster: { ...experiment.cluster, runtime: 'simulated' } })
+
 export async function startExperimentCluster(experiment: Experiment, options: TargetOptions): Promise<TargetCluster> {
   await validateCluster(experiment)
   const config = startOptionsOf(experiment)

@@ -36,7 +36,7 @@ import { Progress } from '../../progress.js'
 import { readAcceptedIds, replayCommand, writeAcceptedIds } from '../findings.js'
 import { downloadTrace } from '../trace.js'
 import { type CommonOptions, createReader, outFolderOf } from './common-options.js'
-import { startExperimentCluster, validateCluster } from './experiment-cluster.js'
+import { startExperimentCluster, validateSimulatedCluster } from './experiment-cluster.js'
 import { findOrStartTarget, keepOrStop } from './target-cluster.js'
 
 export interface ExperimentOptions extends CommonOptions {
@@ -138,7 +138,7 @@ async function executeInSimulator(
   rejectCommands(experiment)
   rejectWorkload(experiment, 'containers in the simulator run no commands: remove --sim')
   rejectUnsimulatedOptions(experiment, 'command')
-  await validateCluster(experiment)
+  await validateSimulatedCluster(experiment)
   const { runInSimulator } = await loadSimulatedExperiment()
   const title = `kabuki chaos run ${experiment.file} --sim --seed ${context.seed}`
   const file = trace === undefined ? undefined : new TraceFile(trace, title)

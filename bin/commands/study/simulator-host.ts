@@ -7,12 +7,13 @@ import { tuneForSustainedLoad } from '../../../lib/runtime/threads/index.js'
 import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
 import {
   type Experiment,
+  estimateMemoryMb,
   rejectCommands,
   rejectUnsimulatedOptions,
   rejectWorkload
 } from '../../../lib/tools/chaos/experiment/index.js'
 import type { Study, Variant, VariantSource } from '../../../lib/tools/study/index.js'
-import { validateCluster } from '../chaos/experiment-cluster.js'
+import { validateSimulatedCluster } from '../chaos/experiment-cluster.js'
 import type { StudyHost } from './study-host.js'
 
 /** Throws an ExperimentError if the simulator cannot run the experiment. */
@@ -20,7 +21,7 @@ export async function validateForSimulator(experiment: Experiment): Promise<void
   rejectCommands(experiment, 'no outside program can reach the simulator: add --threads')
   rejectWorkload(experiment, 'containers in the simulator run no commands: add --threads')
   rejectUnsimulatedOptions(experiment, 'study')
-  await validateCluster(experiment)
+  await validateSimulatedCluster(experiment)
 }
 
 export async function createSimulatorHost(
@@ -30,7 +31,8 @@ export async function createSimulatorHost(
 ): Promise<StudyHost> {
   for (const { experiment } of study.variants) await validateForSimulator(experiment)
   tuneForSustainedLoad()
-  const pool = new SeedPool({ threads: Math.min(jobs, runCount), worker: seedPoolUrl })
+  const runMb = Math.max(...study.variants.map(({ experiment }) => estimateMemoryMb(experiment)))
+  const pool = new SeedPool({ threads: Math.min(jobs, runCount), runMb, worker: seedPoolUrl })
   const module = seedModuleUrlOf('study')
   return {
     jobs: pool.threads,

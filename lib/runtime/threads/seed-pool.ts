@@ -13,6 +13,8 @@ import { withoutPreloads } from './strip-preload-options.js'
 export interface SeedPoolOptions {
   /** The number of workers. The default is one per core. */
   readonly threads?: number
+  /** The memory that a run is expected to need. The pool starts only as many workers as fit, but at least one. */
+  readonly runMb?: number
   /** The URL from which workers load this module. It must be set when the module is bundled. */
   readonly worker?: string
 }
@@ -40,7 +42,9 @@ export interface SeedFailure {
   readonly error: string
 }
 
-const heapMbMax = 1024 // The limit applies per worker.
+/** A worker's heap may grow to this size, or to a multiple of what its run is expected to need. */
+const heapMbMin = 1024
+const heapReserveFactor = 2
 /**
  * A run keeps most of its objects until its history is checked. With V8's default of 48 MB, copying them repeatedly
  * would take a seventh of the run time.
@@ -51,16 +55,19 @@ export class SeedPool {
   readonly threads: number
   readonly #pool: Piscina
   readonly #listeners = new Map<number, (progress: never) => void>()
+  readonly #heapMbMax: number
   #taskCount = 0
 
   constructor(options: SeedPoolOptions = {}) {
-    this.threads = Math.max(1, options.threads ?? availableParallelism())
+    const { threads = availableParallelism(), runMb = 1 } = options
+    this.threads = Math.max(1, Math.min(threads, Math.floor(process.availableMemory() / 2 ** 20 / runMb)))
+    this.#heapMbMax = Math.max(heapMbMin, Math.ceil(heapReserveFactor * runMb))
     this.#pool = new Piscina({
       filename: options.worker ?? import.meta.url,
       minThreads: this.threads,
       maxThreads: this.threads,
       ...withoutPreloads(),
-      resourceLimits: { maxOldGenerationSizeMb: heapMbMax, maxYoungGenerationSizeMb: youngHeapMbMax }
+      resourceLimits: { maxOldGenerationSizeMb: this.#heapMbMax, maxYoungGenerationSizeMb: youngHeapMbMax }
     })
     this.#pool.on('message', ({ listenerId, progress }: ProgressMessage) => this.#listeners.get(listenerId)?.(progress))
   }
@@ -74,7 +81,7 @@ export class SeedPool {
     } catch (error) {
       if ((error as NodeJS.ErrnoException | undefined)?.code !== 'ERR_WORKER_OUT_OF_MEMORY') throw error
       throw new Error(
-        `the simulation ran out of memory (${heapMbMax} MB): make it shorter or smaller, or look for a loop that does not end in your code`
+        `the simulation ran out of memory (${this.#heapMbMax} MB): make it shorter or smaller, or look for a loop that does not end in your code`
       )
     } finally {
       this.#listeners.delete(listenerId)

@@ -77,6 +77,8 @@ type FactsListener = (address: string, facts: ActorFacts | undefined) => void
 const startMsMax = 60_000
 /** The store's first election can need several rounds, each of up to twice the election timeout. */
 const startElectionTimeoutsMax = 10
+/** The controller manager's rate limit lets it prepare only a few nodes a second. */
+const startMsPerNode = 500
 const faultOwner = 'experiment'
 /** A step can wait for a duration and its jitter, and the rest of a run for its start and its final conditions. */
 const stepMsMax = 3 * durationMsMax
@@ -174,8 +176,9 @@ export class SimulatedHost implements ExperimentHost {
     const servers = new PodServers(this.cluster, this.#objects, nodes, addresses)
     this.cluster.network.peers = servers
     this.#startRelay = proberArgs && (() => new ProbeRelay(this.cluster.world, nodes, servers, evidence(), proberArgs))
-    this.#startMsMax = startMsMax + startElectionTimeoutsMax * (config.electionTimeoutMs ?? 0)
     this.#nodeCount = Object.keys(podPrefixes).length
+    const electionsMs = startElectionTimeoutsMax * (config.electionTimeoutMs ?? 0)
+    this.#startMsMax = startMsMax + electionsMs + startMsPerNode * this.#nodeCount
     this.#apiservers = machines
       .flatMap(({ children }) => children)
       .filter(({ actor }) => actor === 'apiserver')

@@ -8,6 +8,7 @@ import {
   electionTimeoutRangeMs,
   heartbeatIntervalRangeMs,
   leaderElectionRangeMs,
+  nodesMax,
   timingNames
 } from '../../../kubernetes/topology/index.js'
 
@@ -52,7 +53,7 @@ const [connectsOutside, admitsLocalUsers] = [
 export const clusterOptions = {
   kubernetesVersion: { type: 'version', simulator: 'always' },
   timing: { type: timingNames, simulator: 'always' },
-  nodes: { type: { min: 0, max: 100 }, simulator: 'always' },
+  nodes: { type: { min: 0, max: nodesMax.simulated }, simulator: 'always' },
   nodeCapacity: { type: 'map', simulator: 'validated' },
   zones: { type: 'list', simulator: 'always' },
   cpus: { type: cpusRange, simulator: 'always' },

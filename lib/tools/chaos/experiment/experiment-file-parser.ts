@@ -18,6 +18,7 @@ import {
   probesMax,
   withinMsDefault
 } from './experiment.js'
+import { podCountOf, podsMax } from './experiment-size.js'
 import { validateMeasures } from './measure-parser.js'
 import { readProbeWithBounds } from './probe-parser.js'
 import { readSeries } from './series/series-parser.js'
@@ -87,6 +88,12 @@ export function readExperimentDocument(
   if (fields.has('vary')) fields.fault('vary', 'makes this file a study: run it with `kabuki study`')
   fields.endWithChoices()
   if (fields.faults.length === 0) validateMeasures(fields, experiment)
+  const podCount = podCountOf(experiment)
+  if (podCount > podsMax)
+    fields.fault(
+      'manifests',
+      `an experiment can run at most ${podsMax} pods, and this one has ${podCount}: lower the replicas`
+    )
   const { seed = experiment.cluster?.seed } = experiment
   if (seed !== (experiment.cluster?.seed ?? seed))
     fields.fault('seed', 'differs from the seed in `cluster`: remove one')

@@ -49,6 +49,7 @@ export {
   readExperimentDocument,
   readWorkloadFile
 } from './experiment-file-parser.js'
+export { estimateMemoryMb } from './experiment-size.js'
 export { HealthCheck } from './health-check.js'
 export { renderHtmlReport } from './html-report.js'
 export { install, isWebhookConfiguration } from './installer.js'

@@ -32,7 +32,7 @@ t.test('the schema and the parser agree on valid files and common mistakes', asy
   const step = text => `steps: [{${text}}]`
   const pairs = [
     [top('$schema: x.json'), top('alway: []')],
-    [top('cluster: {nodes: 100, kubernetesVersion: 1.36}'), top('cluster: {nodes: 101}')],
+    [top('cluster: {nodes: 100, kubernetesVersion: 1.36}'), top('cluster: {nodes: 5001}')],
     [
       top('probes: [{call: api/read, answered: {atLeast: 99.5%}}]'),
       top('probes: [{call: api/read, answered: {atLeast: 1}}]')

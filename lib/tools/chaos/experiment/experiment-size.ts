@@ -1,0 +1,32 @@
+// Estimates from an experiment's file how many pods it runs, and how much memory its simulation needs.
+
+import { defaultClusterConfig } from '../../../kubernetes/topology/index.js'
+import type { ManifestObject } from '../../manifests/index.js'
+import { type Experiment, manifestsOf } from './experiment.js'
+
+export const podsMax = 20_000
+
+/** These are fitted to the benchmark `large-clusters`. */
+const memoryMb = { base: 300, perNode: 0.6, perPod: 0.15 }
+
+const nodeCountOf = ({ cluster }: Experiment): number => cluster?.nodes ?? defaultClusterConfig.nodes
+
+/** An object that is applied several times counts with its largest size. Patches and autoscalers are not counted. */
+export function podCountOf(experiment: Experiment): number {
+  const counts = new Map<string, number>()
+  for (const { object } of manifestsOf(experiment)) {
+    const key = `${object.kind}/${object.metadata.namespace}/${object.metadata.name}`
+    counts.set(key, Math.max(counts.get(key) ?? 0, replicasOf(object, nodeCountOf(experiment))))
+  }
+  return counts.values().reduce((sum, count) => sum + count, 0)
+}
+
+function replicasOf({ kind, spec }: ManifestObject, nodeCount: number): number {
+  if (kind === 'Pod') return 1
+  if (kind === 'DaemonSet') return nodeCount
+  if (spec?.template === undefined) return 0
+  return Number(spec.replicas ?? spec.parallelism ?? 1) || 0
+}
+
+export const estimateMemoryMb = (experiment: Experiment): number =>
+  memoryMb.base + memoryMb.perNode * nodeCountOf(experiment) + memoryMb.perPod * podCountOf(experiment)
