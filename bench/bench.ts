@@ -53,6 +53,9 @@ const scenarios: Readonly<Record<string, () => Promise<Scenario>>> = {
   prices: async () => (await import('./overload/overload.js')).measurePrices,
   overload: async () => (await import('./overload/overload.js')).overload,
   'overload-studies': async () => (await import('./overload/studies.js')).overloadStudies,
+  growth: async () => (await import('./growth.js')).growth,
+  'large-clusters': async () => (await import('./large-clusters.js')).largeClusters,
+  'zone-outage': async () => (await import('./zone-outage.js')).zoneOutage,
   'election-time': async () => (await import('./election-time.js')).electionTime,
   starvation: async () => (await import('./cpu-starvation.js')).starvation
 }

@@ -3,12 +3,14 @@
 // Install it with `go install sigs.k8s.io/kwok/cmd/kwok@v0.8.0`. That also puts its default stages, which say how nodes
 // and pods behave, into Go's module cache. Nodes renew their Leases every 10 s, as kubelets do. kwok opens no port.
 
-import { spawnSync } from 'node:child_process'
+import { type ChildProcess, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { credentialsOf, HttpLoad } from './http-load.js'
 import { hasUpstream, isInstalled, UpstreamControlPlane, upstreamScheduler } from './upstream-control-plane.js'
+
+type Labels = Readonly<Record<string, string>>
 
 const stagesFolder = 'sigs.k8s.io/kwok@v0.8.0/kustomize/stage'
 const stages = [
@@ -16,7 +18,7 @@ const stages = [
   'node/heartbeat-with-lease/node-heartbeat-with-lease',
   'pod/fast/pod-ready'
 ]
-const kwokOptions = ['--manage-all-nodes', '--node-lease-duration-seconds=40', '--cidr=10.128.0.0/14']
+const kwokOptions = ['--manage-all-nodes', '--cidr=10.128.0.0/14']
 /**
  * Under full load, kwok's nodes miss the default grace period. Their pods are then marked as not ready, and stay so.
  */
@@ -44,27 +46,33 @@ export async function withKwok<R>(nodeCount: number, use: (cluster: UpstreamCont
   const load = new HttpLoad(credentialsOf(cluster.kubeconfig), 1)
   try {
     cluster.startScheduler()
-    // This hides the user's own configuration.
-    const env = { ...process.env, KWOK_WORKDIR: path.dirname(cluster.kubeconfig) }
-    cluster.startClient('kwok', [...kwokOptions, ...stageFiles().map(file => `--config=${file}`)], env)
-    const { failed } = await load.runRequests(
-      inFlight,
-      timeoutMs,
-      index => load.request('POST', '/api/v1/nodes', nodeOf(index)),
-      nodeCount
-    )
-    if (failed > 0) throw new Error(`${failed} of kwok's nodes were not created`)
-    for (
-      const untilMs = performance.now() + timeoutMs;
-      (await countUntaintedNodes(load)) < nodeCount;
-      await sleep(pollMs)
-    )
-      if (performance.now() > untilMs) throw new Error(`kwok's nodes are not ready after ${timeoutMs / 1000} s`)
+    startKwok(cluster, kwokOptions)
+    await createNodes(load, nodeCount)
     return await use(cluster)
   } finally {
     load.close()
     await cluster.stop()
   }
+}
+
+export function startKwok(cluster: UpstreamControlPlane, options: readonly string[]): ChildProcess {
+  // This hides the user's own configuration.
+  const env = { ...process.env, KWOK_WORKDIR: path.dirname(cluster.kubeconfig) }
+  const configs = stageFiles().map(file => `--config=${file}`)
+  return cluster.startClient('kwok', [...options, '--node-lease-duration-seconds=40', ...configs], env)
+}
+
+/** Returns once all nodes accept pods. */
+export async function createNodes(
+  load: HttpLoad,
+  count: number,
+  labelsOf: (index: number) => Labels = () => ({})
+): Promise<void> {
+  const create = (index: number) => load.request('POST', '/api/v1/nodes', nodeOf(index, labelsOf(index)))
+  const { failed } = await load.runRequests(inFlight, timeoutMs, create, count)
+  if (failed > 0) throw new Error(`${failed} of kwok's nodes were not created`)
+  for (const untilMs = performance.now() + timeoutMs; (await countUntaintedNodes(load)) < count; await sleep(pollMs))
+    if (performance.now() > untilMs) throw new Error(`kwok's nodes are not ready after ${timeoutMs / 1000} s`)
 }
 
 /** A new node is tainted until it is ready. */
@@ -75,13 +83,13 @@ async function countUntaintedNodes(load: HttpLoad): Promise<number> {
   return items.filter(({ spec }) => spec.taints === undefined).length
 }
 
-function nodeOf(index: number): object {
+function nodeOf(index: number, labels: Labels): object {
   const name = `worker-${index}`
   const capacity = { cpu: '32', memory: '256Gi', pods: '110' }
   return {
     apiVersion: 'v1',
     kind: 'Node',
-    metadata: { name, labels: { 'kubernetes.io/hostname': name } },
+    metadata: { name, labels: { 'kubernetes.io/hostname': name, ...labels } },
     status: { capacity, allocatable: capacity }
   }
 }
