@@ -13,6 +13,7 @@ import type { Measurement, Scenario } from './scenario.js'
 type ArgsOf = (file: string) => string[]
 
 const factor = 10
+const refusedCode = 2
 const growthMax = 15
 const copiedKinds = ['Deployment', 'StatefulSet', 'Service']
 const files = globSync('examples/{incidents,studies}/*.yaml').filter(file => !file.endsWith('-fixed.yaml'))
@@ -41,10 +42,15 @@ export const growth: Scenario = {
       const measure = (document: object) => withFile(document, saved => runCommand(argsOf(saved)))
       const study = readStudy(file)
       const small = await measure(study)
+      if (small.code === refusedCode) {
+        console.log(`${name} does not run in the simulator`)
+        continue
+      }
       const large = await measure(enlarge(study))
       console.log(
         `${name}: ${small.cpuS.toFixed(1)} s and ${large.cpuS.toFixed(1)} s, exit codes ${small.code} and ${large.code}`
       )
+      if (large.code === refusedCode) throw new Error(`${name} has no result at ${factor} times its size`)
       measurements.push(
         { name: `${name}: processor`, unit: 'times', value: large.cpuS / small.cpuS },
         { name: `${name}: memory`, unit: 'times', value: large.peakMb / small.peakMb }

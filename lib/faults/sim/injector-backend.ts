@@ -120,8 +120,8 @@ export class SimulatedHost implements FaultHost {
     world.record(isNemesis === true ? 'nemesis' : `${rootMachine}/main`, entry)
   }
 
-  parts(): readonly ComponentInfo[] {
-    return this.#components.all()
+  parts(onlyNode?: string): readonly ComponentInfo[] {
+    return this.#components.all(onlyNode)
   }
 
   topology({ pods }: TopologyQuery): HostResult<FaultTopology> {

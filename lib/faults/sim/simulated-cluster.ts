@@ -12,6 +12,7 @@ import type { AnyActor, FaultSummary, Flow } from '../../runtime/actor/index.js'
 import {
   type ClientContext,
   type PendingResult,
+  rootMachine,
   type SimClient,
   World,
   type WorldObserver,
@@ -192,6 +193,11 @@ export class SimulatedCluster {
 
   parts(): readonly ComponentInfo[] {
     return this.#host.parts()
+  }
+
+  /** Leaves out the nodes, which can be thousands. */
+  controlPlaneParts(): readonly ComponentInfo[] {
+    return this.#host.parts(rootMachine)
   }
 
   topology(query = { pods: false }): PendingResult<FaultTopology> {

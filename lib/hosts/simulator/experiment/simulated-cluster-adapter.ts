@@ -197,7 +197,7 @@ export class SimulatedHost implements ExperimentHost {
   get isReady(): boolean {
     const nodes = this.#objects.list<TracedObject>('minions').filter(node => healthOf(node).level === 'good')
     if (nodes.length < this.#nodeCount || this.#objects.get('namespaces', 'default') === undefined) return false
-    const parts = this.cluster.parts()
+    const parts = this.cluster.controlPlaneParts()
     const has = (role: string): boolean => parts.some(part => part.role === role)
     const hasLeader = (role: string): boolean => parts.some(part => part.role === role && part.leads === true)
     const isTainted = nodes.some(({ spec }) => (spec?.taints ?? []).length > 0)
