@@ -1,6 +1,8 @@
 // Tests what becomes of a failed node, and of its pods, quotas and volumes.
 
 import t from 'tap'
+import { SimulatedHost } from '../../lib/hosts/simulator/experiment/simulated-cluster-adapter.js'
+import { clusterActors } from '../../lib/hosts/simulator/node/cluster-seed.js'
 import { Cluster, conditionOf, inDefault, podOf } from './simulated-cluster.js'
 
 const small = { nodes: 2, stores: 1 }
@@ -218,4 +220,15 @@ t.test('a controller manager that resumes after a long pause marks a healthy nod
   const { items } = cluster.get('/api/v1/events?fieldSelector=reason%3DNodeNotReady')
   t.equal(items[0]?.involvedObject.name, 'worker-1')
   t.equal(cluster.nodeStatus('worker-1'), 'True')
+})
+
+t.test('hundreds of nodes that are killed at once all stay down', async t => {
+  const host = new SimulatedHost({ cluster: { nodes: 400, stores: 1 } }, { cast: clusterActors, seed: 1 })
+  const { world } = host.cluster
+  const countKubelets = () => [...world.addresses()].filter(address => address.endsWith('/kubelet')).length
+  world.run(200)
+  t.equal(countKubelets(), 400)
+  host.injectNow({ action: 'kill', targets: ['worker-*'], stayDown: true })
+  world.run(8_000)
+  t.equal(countKubelets(), 0)
 })

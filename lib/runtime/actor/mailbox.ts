@@ -30,6 +30,14 @@ export class Mailbox {
     return this.#tail - this.#head >= this.max
   }
 
+  hasRequestFrom(senders: readonly string[]): boolean {
+    for (let at = this.#head; at < this.#tail; at++) {
+      const { kind, from } = this.#items[at] as Envelope
+      if ((kind === 'ask' || kind === 'open') && senders.includes(from)) return true
+    }
+    return false
+  }
+
   push(envelope: Envelope, nowMs: number): void {
     this.#items[this.#tail] = envelope
     this.#arrivedMs[this.#tail++] = nowMs
