@@ -4,7 +4,7 @@ import { defaultClusterConfig } from '../../../kubernetes/topology/index.js'
 import type { ManifestObject } from '../../manifests/index.js'
 import { type Experiment, manifestsOf } from './experiment.js'
 
-export const podsMax = 20_000
+export const podsMax = 10_000
 
 /** These are fitted to the benchmark `large-clusters`. */
 const memoryMb = { base: 300, perNode: 0.6, perPod: 0.15 }

@@ -35,8 +35,8 @@ t.test('an invalid experiment is rejected with the line and path of the error', 
     [`cluster:\n  nodes: 2\n  stores: 2\n${step('wait: 1s')}`, 'x.yaml:3: cluster.stores: must be an odd number'],
     [`cluster: {nodes: 5001}\n${step('wait: 1s')}`, 'x.yaml:1: cluster.nodes: must be a whole number from 0 to 5000'],
     [
-      `manifests: [{ apiVersion: apps/v1, kind: Deployment, metadata: { name: a }, spec: { replicas: 20001, template: {} } }]\n${step('wait: 1s')}`,
-      'x.yaml:1: manifests: an experiment can run at most 20000 pods, and this one has 20001: lower the replicas'
+      `manifests: [{ apiVersion: apps/v1, kind: Deployment, metadata: { name: a }, spec: { replicas: 10001, template: {} } }]\n${step('wait: 1s')}`,
+      'x.yaml:1: manifests: an experiment can run at most 10000 pods, and this one has 10001: lower the replicas'
     ],
     [step('kill: store'), 'x.yaml:3: steps[1]: has kill; a step needs exactly one of fault,'],
     [step('{wait: 1s, clock: 1s}'), 'x.yaml:3: steps[1]: has wait, clock; a step needs exactly one of'],
