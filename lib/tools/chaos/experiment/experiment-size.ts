@@ -7,7 +7,7 @@ import { type Experiment, manifestsOf } from './experiment.js'
 export const podsMax = 10_000
 
 /** These are fitted to the benchmark `large-clusters`. */
-const memoryMb = { base: 300, perNode: 0.6, perPod: 0.15 }
+const memoryMb = { base: 450, perNode: 1, perPod: 0.2 }
 
 const nodeCountOf = ({ cluster }: Experiment): number => cluster?.nodes ?? defaultClusterConfig.nodes
 
