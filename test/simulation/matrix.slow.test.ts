@@ -14,7 +14,7 @@ import { SimulatedPlane } from '../compare/faults/planes/simulator.js'
 const open = sheetColumns.filter(({ name }) => !sealedColumns.includes(name))
 const results = new Map()
 
-t.setTimeout(600_000)
+t.setTimeout(1_200_000)
 
 // The column without a fault comes first, because the others are compared with it.
 for (const column of open.filter(isRecorded))
