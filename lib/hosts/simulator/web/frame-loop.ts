@@ -21,7 +21,7 @@ export const createForwardingListener = (send: (message: FromWorld) => void): Pl
   onBatch: (records, nowUs) => send({ type: 'batch', records, nowUs, branch }),
   onSpeedChange: speed => send({ type: 'paced', speed }),
   onStatus: text => send({ type: 'statusChanged', text }),
-  onActions: deeds => send({ type: 'did', deeds, branch }),
+  onActions: (deeds, atUs) => send({ type: 'did', deeds, atUs, branch }),
   onOutline: outline => send({ type: 'outlined', outline, branch }),
   onActionResult: (id, answer) => send({ type: 'answered', id, answer })
 })

@@ -7,6 +7,7 @@ import type { ActionRecord } from '../../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
 import type { InjectedFault } from './injected-faults.js'
 import type { PlannedAction } from './interactive-simulation-base.js'
+import type { Cue } from './time-or-event-trigger.js'
 
 /** Together with the seed and the cluster, this determines a run. */
 export interface RunPlan {
@@ -19,6 +20,11 @@ export interface PlannedRun extends RunPlan {
   readonly faults: readonly InjectedFault[]
 }
 
+interface LinkedRun extends RunPlan {
+  readonly at?: Cue
+  readonly untilUs?: number
+}
+
 /** The first action or step that only one of two runs has. */
 export interface Divergence {
   readonly side: 'left' | 'right'
@@ -27,6 +33,7 @@ export interface Divergence {
   readonly fault?: InjectedFault | undefined
 }
 
+const firstEffectsUs = 1_000_000
 const repairNames: readonly string[] = ['heal', 'resume', 'release']
 
 const isRepair = ({ action }: Action): boolean => repairNames.includes(action)
@@ -71,6 +78,16 @@ export const planUntil = ({ deeds, without }: RunPlan, us: number): RunPlan => (
   deeds: deeds.filter(planned => timeOf(planned) <= us),
   ...(without && { without })
 })
+
+/**
+ * Returns how far the run of a link has got, if that is later than the moment to show. A link that was written by hand
+ * or by an earlier release may have later actions without saying so, and its run then includes their first effects.
+ */
+export function findRunEndUs({ deeds, at, untilUs }: LinkedRun): number | undefined {
+  if (at === undefined || !('atUs' in at)) return untilUs
+  const lastActionUs = Math.max(...deeds.map(timeOf).filter(Number.isFinite))
+  return lastActionUs > (untilUs ?? at.atUs) ? lastActionUs + firstEffectsUs : untilUs
+}
 
 /** Returns undefined if both runs have the same actions and faults so far. */
 export function findDivergence(left: PlannedRun, right: PlannedRun): Divergence | undefined {

@@ -15,6 +15,7 @@ export {
   type Divergence,
   findDivergence,
   findReportedFaults,
+  findRunEndUs,
   type PlannedRun,
   planUntil,
   planWithout,

@@ -25,7 +25,7 @@ export interface PlayerListener {
   /**
    * Receives all performed and scheduled actions. It is first called when the run reaches its requested starting point.
    */
-  onActions(actions: readonly PlannedAction[]): void
+  onActions(actions: readonly PlannedAction[], nowUs: number): void
   onActionResult(id: number, result: ActionResult): void
   /** Is called before a batch if the outline has changed. */
   onOutline?(outline: RunOutline): void
@@ -119,7 +119,7 @@ export class PlaygroundPlayer {
     this.#without = run.without
     this.#pacing = new SpeedController(run.at === undefined)
     this.#playground = this.#newPlayground(run.seed, run.deeds)
-    if (run.at === undefined) listener.onActions(run.deeds)
+    if (run.at === undefined) listener.onActions(run.deeds, 0)
   }
 
   get nowUs(): number {
@@ -166,7 +166,7 @@ export class PlaygroundPlayer {
     const isAtPresent = this.#goal === undefined && us >= Math.max(this.nowUs, this.#recordedUs)
     const { seed, performedActions, script } = this.#playground
     const actions = [...performedActions, ...script]
-    if (isAtPresent && fork === undefined) return this.#listener.onActions(actions)
+    if (isAtPresent && fork === undefined) return this.#listener.onActions(actions, this.nowUs)
     const { deeds, without } = fork ?? planUntil({ deeds: actions }, us)
     for (const { id } of [...this.#pendingActions, ...this.#queuedActions])
       this.#listener.onActionResult(id, { ok: false, text: 'The action was discarded because the run was rewound.' })
@@ -189,7 +189,7 @@ export class PlaygroundPlayer {
     const pending = this.#playground.perform(action)
     if (this.#playground.performedActions.length > length) {
       this.#pacing.handleAction(this.nowUs, action)
-      this.#listener.onActions([...this.#playground.performedActions])
+      this.#listener.onActions([...this.#playground.performedActions], this.nowUs)
     }
     if (!pending.done && this.#pacing.speed === 0)
       this.#listener.onActionResult(id, {
@@ -252,7 +252,7 @@ export class PlaygroundPlayer {
     this.#lastProgressUs = 0
     this.#reportedUntilUs = -1
     this.#goal = undefined
-    this.#listener.onActions([...this.#playground.performedActions, ...this.#playground.script])
+    this.#listener.onActions([...this.#playground.performedActions, ...this.#playground.script], this.nowUs)
     for (const { id, action } of this.#queuedActions.splice(0)) this.perform(id, action)
   }
 

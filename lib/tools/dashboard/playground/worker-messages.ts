@@ -45,7 +45,7 @@ export type FromWorld =
     }
   | { readonly type: 'paced'; readonly speed: number }
   | { readonly type: 'statusChanged'; readonly text: string }
-  | { readonly type: 'did'; readonly deeds: readonly PlannedAction[]; readonly branch: number }
+  | { readonly type: 'did'; readonly deeds: readonly PlannedAction[]; readonly atUs: number; readonly branch: number }
   | { readonly type: 'outlined'; readonly outline: RunOutline; readonly branch: number }
   | { readonly type: 'answered'; readonly id: number; readonly answer: ActionResult }
   | { readonly type: 'faults'; readonly list: FaultList; readonly nowMs: number }

@@ -3,8 +3,6 @@
 // All views show the same time. If `playheadUs` is undefined, they follow the present. Otherwise they are paused or
 // replay the recording at `speed`, and a simulated cluster waits meanwhile. A view can also control the time with its
 // own `TimeDriver`.
-//
-// A forked simulation has two runs. `history` and `story` always hold the shown one, so the views know of only one.
 
 import { computed, type ReadonlySignal, type Signal, signal } from '@preact/signals'
 import { type ClockAdvance, ClusterHistory } from '../../../observability/history/cluster/index.js'
@@ -17,10 +15,11 @@ import {
 } from '../../../observability/history/story/index.js'
 import type { TraceRecord } from '../../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
-import type { InjectedFault } from '../playground/index.js'
 import { findAdjacentSentence, withAdvances } from '../views/index.js'
+import { ForkedRuns } from './forked-runs.js'
 import { displayedHistory, traceStartMs } from './format-time.js'
-import { tourProgress } from './tour-state.js'
+import { PageUrl } from './page-url.js'
+import { isTourShown } from './tour-state.js'
 import type { AdvanceResult, DashboardSource } from './trace-source.js'
 
 export interface Selection {
@@ -53,7 +52,6 @@ export type TimeDriver = (us: number, elapsedMs: number) => { readonly us: numbe
 
 const spanUsDefault = 2_000_000
 const defaultWindowMs = 8000 // By default, the diagrams cover what passes in this much real time.
-const urlUpdateMs = 1000
 const spanUsMin = 2000
 const spanPaddingFactor = 1.25
 const frameMsMax = 100 // The time per frame is capped, so that a tab that was hidden resumes where it left off.
@@ -64,6 +62,8 @@ const frameMsMax = 100 // The time per frame is capped, so that a tab that was h
 const lookAheadUs = 50_000
 const lookAheadUsMin = 2000
 const resumeSpeedMin = 0.05
+
+const forkKeptNotice: Notice = { text: 'Nothing was done, because you kept the fork.', isError: true }
 
 const simulatedAdvance = (sinceUs: number, untilUs: number): ClockAdvance => ({
   sinceUs,
@@ -124,8 +124,8 @@ export class DashboardState {
   readonly nextSource: Signal<DashboardSource | undefined> = signal(undefined)
   /** The advance of the clock that this page has started, until it is over. */
   readonly runningAdvance: Signal<RunningAdvance | undefined> = signal(undefined)
-  /** The story and the history of the run that is not shown, if the simulation has been forked. */
-  readonly otherStory: Signal<Story | undefined> = signal(undefined)
+  readonly forks: ForkedRuns
+  readonly otherStory: ReadonlySignal<Story | undefined>
   /** The periods that the user had a simulation run through. Its clock takes no steps, so they leave no records. */
   #simulatedAdvances: readonly ClockAdvance[] = []
   #isRedrawScheduled = false
@@ -135,19 +135,24 @@ export class DashboardState {
   #frame = 0
   #frameMs = 0
   #autoSpanUs = spanUsDefault
-  #linkTimer: ReturnType<typeof setInterval> | undefined
+  readonly #url: PageUrl | undefined
 
   constructor(source: DashboardSource) {
     this.source = source
     if (source.view !== undefined) this.view.value = source.view
     if (source.spanUs !== undefined) this.spanUs.value = source.spanUs
-    if (source.runs?.other !== undefined) this.otherStory.value = new Story(new ClusterHistory())
+    this.forks = new ForkedRuns(source.runs, this.story, {
+      hold: () => this.#hold(),
+      showRun: (us, replace) => this.#showRun(us, replace)
+    })
+    this.otherStory = this.forks.otherStory
+    if (source.linkTo !== undefined) this.#url = new PageUrl(() => this.#currentLink(), source.runs)
     this.displayedUs = computed(() => this.playheadUs.value ?? this.#newestUs(this.historyVersion.value))
   }
 
   start(): void {
     displayedHistory.value = this.history
-    if (this.source.linkTo !== undefined) this.#linkTimer = setInterval(() => this.#updateUrl(), urlUpdateMs)
+    this.#url?.start()
     this.source.start({
       records: received => {
         const records = this.#selectShown(received)
@@ -162,17 +167,14 @@ export class DashboardState {
         this.#scheduleRedraw()
       },
       otherAdvanced: (received, us) => {
-        const records = this.#selectShown(received)
-        const story = this.otherStory.value
-        story?.history.add(records)
-        story?.history.advanceTo(us)
-        story?.add(records)
+        this.forks.addToOther(this.#selectShown(received), us)
         this.#scheduleRedraw()
       },
       arrived: us => {
         if (this.playheadUs.value === undefined) this.seekTo(us)
       },
-      rewound: us => this.#rewind(us),
+      actionsChanged: () => this.#url?.handleActions(),
+      rewound: (us, replayedUntilUs) => this.#rewind(us, replayedUntilUs),
       restarted: us => {
         this.follow()
         this.#rewind(-1)
@@ -214,16 +216,19 @@ export class DashboardState {
     this.view.value = 'messages'
   }
 
-  #rewind(us: number): void {
+  #rewind(us: number, replayedUntilUs = us): void {
     this.history.truncate(us)
     this.story.truncate(us)
     this.#simulatedAdvances = this.#simulatedAdvances
-      .filter(({ sinceUs }) => sinceUs < us)
-      .map(({ sinceUs, untilUs }) => simulatedAdvance(sinceUs, Math.min(untilUs, us)))
+      .filter(({ sinceUs }) => sinceUs < replayedUntilUs)
+      .map(({ sinceUs, untilUs }) => simulatedAdvance(sinceUs, Math.min(untilUs, replayedUntilUs)))
     const question = this.question.value
     const askedUs = question !== undefined && 'sentence' in question ? question.sentence.atUs : question?.pinnedUs
     if (askedUs !== undefined && askedUs > us) this.question.value = undefined
-    if (!this.isReplaying.value) this.playheadUs.value = undefined
+    if (!this.isReplaying.value) {
+      this.playheadUs.value = undefined
+      this.furthestDisplayedUs.value = undefined
+    }
     this.#requestedUntilUs = 0
     this.#scheduleRedraw()
   }
@@ -236,7 +241,7 @@ export class DashboardState {
 
   stop(): void {
     cancelAnimationFrame(this.#frame)
-    clearInterval(this.#linkTimer)
+    this.#url?.stop()
     this.source.stop?.()
   }
 
@@ -353,11 +358,10 @@ export class DashboardState {
     // after an object action, which causes too many writes to step through.
     const isInRing = this.view.value === 'raft' && this.playheadUs.value !== undefined && this.speed.value === 0
     if (timeControl !== undefined && isInRing && 'targets' in action) return this.performAtDisplayedTime([action])
-    const { value: heldUs } = this.playheadUs
-    this.#forkIfInPast()
-    this.follow()
-    if (heldUs !== undefined) timeControl?.continueFrom(heldUs)
-    this.notice.value = await this.#runAction(action)
+    await this.#actAtDisplayedTime(this.#needsForkToAct, async () => {
+      this.#continueFromDisplayedTime()
+      this.notice.value = await this.#runAction(action)
+    })
   }
 
   /**
@@ -365,8 +369,11 @@ export class DashboardState {
    * user.
    */
   performAtDisplayedTime(actions: readonly Action[]): Promise<void> {
+    return this.#actAtDisplayedTime(this.#needsForkToAct, () => this.#performPaused(actions))
+  }
+
+  #performPaused(actions: readonly Action[]): Promise<void> {
     const us = this.displayedUs.value
-    this.#forkIfInPast()
     if (this.playheadUs.value === undefined) this.#pauseAt(us)
     this.furthestDisplayedUs.value = us
     this.isReplaying.value = true
@@ -388,14 +395,17 @@ export class DashboardState {
 
   /** Lets time pass. As with any action, a simulation continues from the displayed time. */
   async advanceClock(byMs: number): Promise<void> {
-    const { source, runningAdvance } = this
-    if (source.advanceClock === undefined || runningAdvance.value !== undefined) return
-    const heldUs = this.playheadUs.value
-    const fromUs = heldUs ?? this.history.untilUs
+    if (this.runningAdvance.value !== undefined) return
     // Without later actions, the same future follows again.
-    if (source.runs?.shown.deeds.some(planned => 'atUs' in planned && planned.atUs > fromUs)) this.#forkIfInPast()
-    this.follow()
-    if (heldUs !== undefined) source.timeControl?.continueFrom(heldUs)
+    const needsFork = this.playheadUs.value !== undefined && this.#hasLaterActions
+    await this.#actAtDisplayedTime(needsFork, () => this.#advance(byMs))
+  }
+
+  async #advance(byMs: number): Promise<void> {
+    const { source, runningAdvance } = this
+    if (source.advanceClock === undefined) return
+    const fromUs = this.#shownUs
+    this.#continueFromDisplayedTime()
     this.notice.value = undefined
     runningAdvance.value = { byMs, doneMs: 0, isStopping: false }
     try {
@@ -413,24 +423,37 @@ export class DashboardState {
     }
   }
 
-  /** Replays the simulation without these faults, and keeps the run that has them. */
-  forkWithout(faults: readonly InjectedFault[]): void {
-    const shownUs = this.playheadUs.value
-    if (shownUs !== undefined) this.#pauseAt(shownUs)
-    const advances = this.#simulatedAdvances
-    this.#keepOriginal()
-    this.furthestDisplayedUs.value = undefined
-    this.source.runs?.leaveOut(faults, shownUs)
-    this.#simulatedAdvances = advances // The fork runs through the same time.
+  async #actAtDisplayedTime(needsFork: boolean, act: () => Promise<void>): Promise<void> {
+    if (!needsFork) return act()
+    if (!(await this.forks.fork(act))) this.notice.value = forkKeptNotice
   }
 
-  /** Shows the other run, and pauses it at this time or at its end. */
-  switchRuns(us = this.displayedUs.value): void {
-    const other = this.otherStory.value
-    if (other === undefined) return
+  /** The tour goes back on purpose, and needs a second run only to keep what the user has done. */
+  get #needsForkToAct(): boolean {
+    if (this.source.runs === undefined) return false
+    const isInPast = this.#shownUs < (this.furthestDisplayedUs.value ?? this.history.untilUs)
+    return this.#hasLaterActions || (isInPast && !isTourShown(this.view.value))
+  }
+
+  get #hasLaterActions(): boolean {
+    return this.source.runs?.shown.hasActionsAfter(this.playheadUs.value) === true
+  }
+
+  #continueFromDisplayedTime(): void {
+    const heldUs = this.playheadUs.value
+    this.follow()
+    if (heldUs !== undefined) this.source.timeControl?.continueFrom(heldUs)
+  }
+
+  #hold(): number | undefined {
+    const heldUs = this.playheadUs.value
+    if (heldUs !== undefined) this.#pauseAt(heldUs)
+    return heldUs
+  }
+
+  #showRun(us: number, replace: () => void): void {
     this.#pauseAt(us)
-    this.source.runs?.switchRuns()
-    this.story.swapWith(other)
+    replace()
     const { untilUs } = this.history
     this.#pauseAt(Math.min(us, untilUs))
     this.furthestDisplayedUs.value = us >= untilUs ? untilUs : undefined
@@ -440,29 +463,6 @@ export class DashboardState {
     if ('sentence' in (this.question.value ?? {})) this.question.value = undefined
     if (this.selection.value?.what === 'message') this.selection.value = undefined
     this.historyVersion.value++
-  }
-
-  closeOtherRun(): void {
-    this.source.runs?.closeOther()
-    this.otherStory.value = undefined
-  }
-
-  /** The tour goes back on purpose, and needs no second run. */
-  #forkIfInPast(): void {
-    const presentUs = this.furthestDisplayedUs.value ?? this.history.untilUs
-    if ((this.playheadUs.value ?? presentUs) < presentUs && tourProgress.value === undefined) this.#keepOriginal()
-  }
-
-  #keepOriginal(): void {
-    const { runs } = this.source
-    if (runs === undefined) return
-    runs.keepOriginal()
-    const story = this.story.copy()
-    // The copy's worker will deliver what was recorded after the end of the last batch.
-    story.history.truncate(runs.shown.nowUs)
-    story.truncate(runs.shown.nowUs)
-    if (this.otherStory.value === undefined) this.otherStory.value = story
-    else this.otherStory.value.swapWith(story)
   }
 
   stopAdvance(): void {
@@ -555,16 +555,13 @@ export class DashboardState {
     this.spanUs.value = this.#autoSpanUs
   }
 
-  /**
-   * Updates the URL so that it restores the current display. This runs on a timer, because browsers limit how often the
-   * URL may change.
-   */
-  #updateUrl(): void {
-    const us = this.playheadUs.value ?? this.history.untilUs // `displayedUs` lags behind until the next frame.
-    const link = this.source.linkTo?.(Math.round(us), Math.round(this.spanUs.value), this.view.value)
-    // Leave the URL unchanged, so that a reload restarts the tour.
-    if (tourProgress.value !== undefined && link?.includes('deeds=') !== true) return
-    if (link !== undefined && `#${link}` !== location.hash) history.replaceState(null, '', `#${link}`)
+  #currentLink(): string | undefined {
+    return this.source.linkTo?.(Math.round(this.#shownUs), Math.round(this.spanUs.value), this.view.value)
+  }
+
+  /** Unlike `displayedUs`, this does not lag behind until the next frame. */
+  get #shownUs(): number {
+    return this.playheadUs.value ?? this.history.untilUs
   }
 
   #newestUs(_changes: number): number {

@@ -65,7 +65,7 @@ export function ForkedTimelines(props: ForkedTimelinesProps) {
                 class="quiet run-name"
                 aria-pressed={isShown}
                 title={`${runNames[side]}${describeSide(side, divergence)}`}
-                onClick={() => isShown || dashboard.switchRuns()}
+                onClick={() => isShown || dashboard.forks.switchRuns(dashboard.displayedUs.value)}
               >
                 <b>{runNames[side]}</b>
                 {describeSide(side, divergence)}
@@ -102,7 +102,7 @@ export function ForkedTimelines(props: ForkedTimelinesProps) {
             </>
           )}
         </p>
-        <button type="button" class="link" onClick={() => dashboard.closeOtherRun()}>
+        <button type="button" class="link" onClick={() => dashboard.forks.closeOther()}>
           Close the {shownSide === 'left' ? 'fork' : 'original'}
         </button>
       </section>
@@ -115,7 +115,7 @@ function OtherStrip({ dashboard, otherStory, visibleRange, axis }: ForkedTimelin
   const { fromUs, toUs } = visibleRange
   const show = ({ clientX, currentTarget }: MouseEvent): void => {
     const { left, width } = (currentTarget as Element).getBoundingClientRect()
-    dashboard.switchRuns(axis.usAt(fromUs + ((clientX - left) / width) * (toUs - fromUs)))
+    dashboard.forks.switchRuns(axis.usAt(fromUs + ((clientX - left) / width) * (toUs - fromUs)))
   }
   return (
     <button type="button" class="strip other" tabIndex={-1} title="Show this run at this time" onClick={show}>
@@ -154,7 +154,7 @@ function describeSameness({ source }: DashboardState, { divergence, untilUs, isP
 /** Shows the run that has the change, at its time, with its causes. */
 function explain(dashboard: DashboardState, { side, atUs, text, object, occurrence }: FirstDifference): void {
   if (side === shownSideOf(dashboard)) dashboard.seekTo(atUs)
-  else dashboard.switchRuns(atUs)
+  else dashboard.forks.switchRuns(atUs)
   const { history } = dashboard
   const steps = explainOccurrence(history.causes.at(), componentsAt(history, atUs), occurrence)
   const shortChain = shortChainOf({ object, steps, faults: [], waiting: [] })

@@ -1,23 +1,17 @@
 // Lets the browser download the playground's run as an experiment file. It is loaded on first use.
 
 import { toExperimentFile } from '../experiment-file/index.js'
-import { readLink } from '../playground/index.js'
-import type { DashboardState } from './dashboard-state.js'
-import { loadCatalogue } from './lazy-fault-form.js'
+import type { DashboardState, Notice } from './dashboard-state.js'
 
 /** The file has a comment for every omission. */
 const shownOmissionsMax = 3
 
 /** Returns the notice for the user. */
-export async function saveExperiment({ source, history }: DashboardState): Promise<{ text: string; isError: boolean }> {
-  await loadCatalogue()
-  const fragment = source.linkTo?.(0, 1, 'messages')
-  const run = fragment === undefined ? undefined : readLink(fragment)
-  if (typeof run !== 'object' || !('deeds' in run))
-    return {
-      text: 'This run cannot be saved: it is still loading, or has more actions or YAML than a link holds.',
-      isError: true
-    }
+export function saveExperiment({ source, history }: DashboardState): Notice {
+  const { controlPlane, runs } = source
+  if (controlPlane === undefined || runs?.shown.hasArrived !== true)
+    return { text: 'This run is still loading. Save it when it has been replayed.', isError: true }
+  const run = { seed: controlPlane.seed, replicas: controlPlane.replicas, deeds: runs.shown.deeds }
   if (run.deeds.length === 0)
     return { text: 'There is nothing to save yet. Apply objects or inject a fault first.', isError: false }
   const { name, text, omissions } = toExperimentFile(run, history)

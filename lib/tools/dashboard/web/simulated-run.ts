@@ -44,6 +44,8 @@ export class SimulatedRun implements RunDescription {
   readonly #pendingInspections: ((inspection: ActorInspection | undefined) => void)[] = []
   #worker: Worker | undefined
   #hasCaughtUp: boolean // The worker has reached its goal. The last records come with the next batch.
+  /** When the user last acted. The records up to that time may not have been delivered yet. */
+  #actedUs = 0
   #isStopped = false
   #branch = 0
   #lastId = 0
@@ -63,6 +65,10 @@ export class SimulatedRun implements RunDescription {
     const { deeds, without, faults, experiment, nowUs } = this
     const start = { ...this.#start, deeds, without, at: { atUs: nowUs }, reportedUntilUs: nowUs, awaitsReport: false }
     return Object.assign(new SimulatedRun(this.#host, start), { faults, experiment, nowUs, hasArrived: true })
+  }
+
+  hasActionsAfter(us: number | undefined): boolean {
+    return planUntil(this, us ?? Math.max(this.nowUs, this.#actedUs)).deeds.length < this.deeds.length
   }
 
   start(): void {
@@ -96,6 +102,7 @@ export class SimulatedRun implements RunDescription {
     this.without = without
     this.faults = this.faults.filter(({ recordedUs }) => recordedUs <= us)
     this.nowUs = Math.min(this.nowUs, us)
+    this.#actedUs = Math.min(this.#actedUs, us)
     if (fork !== undefined) {
       this.experiment &&= { question: this.experiment.question }
       this.#hasCaughtUp = false
@@ -150,6 +157,7 @@ export class SimulatedRun implements RunDescription {
       case 'did':
         this.#hasCaughtUp = true
         this.deeds = message.deeds
+        this.#actedUs = message.atUs
         return
       case 'outlined':
         this.faults = message.outline.faults

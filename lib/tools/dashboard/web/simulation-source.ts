@@ -8,6 +8,7 @@ import {
   type ActionCodec,
   type FromWorld,
   findOpeningUs,
+  findRunEndUs,
   type InjectedFault,
   type PlayedExperiment,
   type PlaygroundLink,
@@ -104,11 +105,12 @@ class SimulationSource implements DashboardSource, TimeControl, RunPair {
   #findShownUs: (() => number | undefined) | undefined
   // Whether the status still says that the simulation is running up to the time in the link.
   #showsCatchUpStatus = false
+  #hasNewActions = false
   /** The advance that is running. It is told of each batch, and of anything that takes over the time. */
   #advance: { readonly update: () => void; readonly end: () => void } | undefined
 
   constructor(link: PlaygroundLink, { system, experiment }: Subject) {
-    const { seed, deeds, without, steps, replicas, untilUs, other } = link
+    const { seed, deeds, without, steps, replicas, other } = link
     const isPlain = system === undefined && experiment === undefined
     this.isSystem = system !== undefined
     this.#name = system ?? (isPlain ? 'The cluster' : 'The experiment')
@@ -129,6 +131,7 @@ class SimulationSource implements DashboardSource, TimeControl, RunPair {
         run === this.shown ? this.#handleMessage(message) : this.#handleOtherMessage(message)
     }
     const linkedUs = link.at !== undefined && 'atUs' in link.at ? link.at.atUs : undefined
+    const untilUs = findRunEndUs(link)
     // An experiment runs to its end, unless the link says how far the user has let it run.
     const awaitsReport =
       experiment !== undefined && untilUs === undefined && (link.at === undefined || linkedUs !== undefined)
@@ -231,8 +234,9 @@ class SimulationSource implements DashboardSource, TimeControl, RunPair {
     this.#advance?.end()
     this.#isOpening = false
     this.#findShownUs = () => shownUs
-    this.shown.rewindTo(us, { ...planWithout(this.shown, faults), untilUs: this.shown.nowUs })
-    this.#listener?.rewound(us)
+    const untilUs = this.shown.nowUs
+    this.shown.rewindTo(us, { ...planWithout(this.shown, faults), untilUs })
+    this.#listener?.rewound(us, untilUs)
   }
 
   switchRuns(): void {
@@ -261,7 +265,8 @@ class SimulationSource implements DashboardSource, TimeControl, RunPair {
     const link = { ...cluster, ...planOf(shown), view }
     if (this.#isOpening) return writeLink(link, currentActionCodec())
     const isChangedExperiment = shown.experiment !== undefined && shown.deeds.length + shown.without.length > 0
-    const length = (other !== undefined || isChangedExperiment) && { untilUs: Math.max(atUs, shown.nowUs) }
+    const needsLength = other !== undefined || isChangedExperiment || shown.hasActionsAfter(atUs)
+    const length = needsLength && { untilUs: Math.max(atUs, shown.nowUs) }
     const second = other && { other: { ...planOf(other), untilUs: other.nowUs, isFork: !this.isForkShown } }
     return writeLink({ ...link, ...length, ...second, at: { atUs }, spanUs }, currentActionCodec())
   }
@@ -273,6 +278,7 @@ class SimulationSource implements DashboardSource, TimeControl, RunPair {
         listener.records(message.records)
         listener.reached(message.nowUs)
         if (this.shown.hasArrived) this.#handleProgress(listener)
+        this.#reportActions(listener)
         return this.#advance?.update()
       case 'paced':
         if (message.speed > openingSpeedMax) this.#isOpening = false
@@ -283,11 +289,19 @@ class SimulationSource implements DashboardSource, TimeControl, RunPair {
       case 'did':
         if (this.#showsCatchUpStatus) listener.statusChanged('')
         this.#showsCatchUpStatus = false
-        return
+        this.#hasNewActions = true
+        return this.#reportActions(listener)
       case 'failed':
         this.stop()
         return listener.ended(`${this.#name} stopped: ${message.reason}`)
     }
+  }
+
+  /** A run has no link until it has arrived. */
+  #reportActions(listener: SourceListener): void {
+    if (!this.#hasNewActions || !this.shown.hasArrived) return
+    this.#hasNewActions = false
+    listener.actionsChanged()
   }
 
   /** The other run keeps up with the shown one, so that the two can be compared. */
@@ -312,6 +326,7 @@ const experimentNameOf = ({ incident, experiment }: PlaygroundLink): string | un
 const planOf = ({ deeds, without = [] }: RunPlan): RunPlan => ({ deeds, ...(without.length > 0 && { without }) })
 
 const controlPlaneOf = ({ seed, replicas = replicasDefault }: PlaygroundLink): ControlPlaneChoice => ({
+  seed,
   replicas,
   linkWith: chosen => writeLink({ seed, deeds: [], replicas: chosen, view: 'messages' }, emptyActionCodec)
 })

@@ -23,6 +23,9 @@ export function maybeStartTour({ controlPlane, view = 'raft' }: DashboardSource)
   return shouldStart
 }
 
+/** The tour waits while the user looks at another view. */
+export const isTourShown = (view: string): boolean => tourProgress.value !== undefined && view === 'raft'
+
 export function endTour(): void {
   savePreference(preferenceKey, 'seen')
   tourProgress.value = undefined

@@ -70,6 +70,8 @@ export interface RunDescription extends PlannedRun {
   readonly nowUs: number
   /** This is false while the run is replayed up to the time in its link, or to the end of its original. */
   readonly hasArrived: boolean
+  /** Whether acting at this time, or else in the present, would discard an action that is performed or scheduled. */
+  hasActionsAfter(us: number | undefined): boolean
 }
 
 /** The shown run, which all other members of a source refer to, and after a fork a second one. */
@@ -86,6 +88,7 @@ export interface RunPair {
 }
 
 export interface ControlPlaneChoice {
+  readonly seed: number
   readonly replicas: Replicas
   /** Returns the URL fragment of a new run with the same seed. */
   linkWith(replicas: Replicas): string | undefined
@@ -108,8 +111,13 @@ export interface SourceListener {
   otherAdvanced(records: readonly TraceRecord[], us: number): void
   /** Reports that a replay has ended, and which of its moments to show. */
   arrived(shownUs: number): void
-  /** Reports that the source continues from an earlier time. All records after that time must be discarded. */
-  rewound(us: number): void
+  /** Reports that the shown run may have other actions than before. */
+  actionsChanged(): void
+  /**
+   * Reports that the source continues from an earlier time. All records after that time must be discarded. A fork that
+   * leaves out a fault replaces them up to `replayedUntilUs`.
+   */
+  rewound(us: number, replayedUntilUs?: number): void
   /** Reports that a snapshot of the given time follows, which replaces all earlier records. */
   restarted(us: number): void
   /** Reports that the past has been loaded. The story contains both the past and all records received since. */

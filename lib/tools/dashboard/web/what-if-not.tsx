@@ -16,13 +16,18 @@ export function WhatIfNot({ dashboard, sentence, isTabStop }: WhatIfNotProps) {
   const actions = sentence.events.filter(event => event.what === 'deed')
   const findFaults = () => findReportedFaults(runs.shown.faults, actions)
   if (findFaults().length === 0) return null
+  const fork = ({ detail: clickCount }: MouseEvent): void => {
+    // The list is redrawn a moment after a fork. Until then, it has buttons for faults that the run no longer has.
+    const faults = findFaults()
+    if (clickCount <= 1 && faults.length > 0) void dashboard.forks.forkWithout(faults)
+  }
   return (
     <button
       type="button"
       class="quiet ask"
       title="Run it again without this fault, and compare the two runs"
       tabIndex={isTabStop ? 0 : -1}
-      onClick={() => dashboard.forkWithout(findFaults())}
+      onClick={fork}
     >
       What if not?
     </button>

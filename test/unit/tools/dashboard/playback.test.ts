@@ -92,19 +92,19 @@ t.test('viewing an earlier time pauses the playground, and performing an action 
 })
 
 t.test('an action in the past keeps the future in a second run, and the views can switch between both', async t => {
-  const runs = { shown: { nowUs: 2 * second }, keepOriginal() {}, switchRuns() {} }
+  const runs = { shown: { nowUs: 2 * second, hasActionsAfter: () => false }, keepOriginal() {}, switchRuns() {} }
   const { play, listener } = open({ kind: 'playground', runs })
   const shown = () => [play.displayedUs.value, play.history.untilUs, play.story.sentences().map(({ atUs }) => atUs)]
   await play.perform({ action: 'kill', targets: ['a'] })
-  t.equal(play.otherStory.value, undefined, 'an action in the present does not fork')
+  t.equal(play.forks.otherStory.value, undefined, 'an action in the present does not fork')
   play.seekTo(second)
   await play.perform({ action: 'kill', targets: ['a'] })
   listener.rewound(second)
   listener.records([action(1.5 * second)])
   listener.otherAdvanced([action(3 * second)], 4 * second)
-  play.switchRuns(2 * second)
+  play.forks.switchRuns(2 * second)
   t.strictSame(shown(), [2 * second, 4 * second, [second, 2 * second, 3 * second]])
-  play.switchRuns()
+  play.forks.switchRuns(2 * second)
   t.strictSame(shown(), [1.5 * second, 1.5 * second, [second, 1.5 * second]])
 })
 

@@ -427,7 +427,7 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
 
       await page.getByRole('region', { name: 'What happened' }).getByRole('button').nth(1).click()
       await verdict.waitFor({ state: 'detached' })
-      await machineList.getByRole('button', { name: 'storage', exact: true }).click()
+      await machineList.getByRole('button', { name: /^storage(,|$)/ }).click()
       await page.getByRole('button', { name: 'Cut the power' }).click()
       await machineList.getByRole('button', { name: 'storage, down' }).waitFor()
       await page.waitForFunction(() => location.hash.includes(':kill:storage:power'))

@@ -79,6 +79,7 @@ t.test('acting in the past forks the run, a link holds both, and a new fork repl
   await button(page, /^Original, without “You heal/, { pressed: true }).waitFor()
 
   await button(page, 'What if not?').first().click()
+  await button(page, 'Replace the fork').click()
   await awaitLink(page, /deeds=1000:cut:worker-1&.*other=1000:cut:worker-1,9000:kill:worker-2&/)
   await button(page, 'Close the original').click()
   await awaitLink(page, /^#seed=7&deeds=1000:cut:worker-1&at=/)
