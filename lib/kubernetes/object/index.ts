@@ -77,7 +77,15 @@ export {
 export * from './name-validation.js'
 export { evictionOf, isDrained } from './node-drain.js'
 export { controllerOf, controllerReference, hasOwnerOrDeletionState, isControlledBy } from './owner-references.js'
-export { applyJsonPatch, applyMergePatch, applyStrategicMergePatch, type PatchResult } from './patch/index.js'
+export {
+  applyJsonPatch,
+  applyMergePatch,
+  applyStrategicMergePatch,
+  createTwoWayPatch,
+  findOverwrittenChanges,
+  type JsonObject,
+  type PatchResult
+} from './patch/index.js'
 export * from './quantity.js'
 export { ConfigReader } from './read-and-validate-config-fields.js'
 export type { Schema, Schemas } from './schema.js'

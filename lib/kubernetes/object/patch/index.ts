@@ -2,5 +2,7 @@
 
 export { applyJsonPatch } from './json-patch.js'
 export { applyMergePatch } from './merge-patch.js'
-export type { PatchResult } from './result.js'
+export { findOverwrittenChanges } from './overwritten-changes.js'
+export type { JsonObject, PatchResult } from './result.js'
 export { applyStrategicMergePatch } from './strategic-merge-patch.js'
+export { createTwoWayPatch } from './two-way-patch.js'

@@ -9,6 +9,7 @@ import type { Json } from '../api-object.js'
 import { deepEqual, isMap, setOwn, shallowCopy } from '../compare-clone-and-validate-metadata.js'
 import { goText, goType } from '../go-format.js'
 import type { Schema, Schemas } from '../schema.js'
+import { fieldSchema, resolveSchema, strategies } from './field-schemas.js'
 import { type MergeItem, mergeLists, orderList, requireKey, unknownDirective } from './list-merge.js'
 import { type JsonObject, PatchError, type PatchResult, patchDepthMax, toStatusError } from './result.js'
 
@@ -38,7 +39,7 @@ class Merger {
   map(target: JsonObject, patch: JsonObject, schema: Schema, depth: number): JsonObject {
     if (depth > patchDepthMax) throw new PatchError(`patch is nested deeper than ${patchDepthMax}`, 400)
     if (Object.hasOwn(patch, directive)) return applyMapDirective(patch)
-    const resolved = this.#resolve(schema)
+    const resolved = resolveSchema(schema, this.#schemas)
     const result: JsonObject = shallowCopy(target)
     applyRetainKeys(result, patch)
     const ordered = this.#orderedLists(result, patch, resolved, depth)
@@ -119,10 +120,6 @@ class Merger {
     const item = schema.items ?? {}
     const merge: MergeItem = (a, b) => this.map(a, b, item, depth + 1)
     return mergeLists(old as JsonObject[], patch as JsonObject[], key, merge, verbatim)
-  }
-
-  #resolve(schema: Schema): Schema {
-    return (schema.ref === undefined ? undefined : this.#schemas.get(schema.ref)) ?? schema
   }
 }
 
@@ -225,10 +222,3 @@ const dropDirectiveItems = (list: Json[]): Json[] =>
 
 /** A `$patch` directive applies to an existing map, so a value that has one is dropped if no such map exists. */
 const hasPatchDirective = (value: Json): boolean => isMap(value) && Object.hasOwn(value, directive)
-
-const fieldSchema = (schema: Schema, name: string): Schema =>
-  (schema.properties !== undefined && Object.hasOwn(schema.properties, name) ? schema.properties[name] : undefined) ??
-  schema.additionalProperties ??
-  {}
-
-const strategies = (schema: Schema): readonly string[] => schema.patchStrategy ?? []
