@@ -41,6 +41,8 @@ export interface DashboardArgs {
   readonly token: string
   readonly title: string
   readonly controlSocket: string
+  /** The name of the resource that has the schemas of the cluster's Kubernetes version. */
+  readonly schemas: string
   readonly stores: readonly StoreRef[]
   /** The supervisor to ask for the current store members, if members can be added and removed. */
   readonly supervisor?: string
@@ -59,6 +61,8 @@ interface DashboardState {
 
 const listenTimeoutMs = 5_000
 const controlTimeoutMs = 5_000
+/** A webhook may take 30 s, and its error is worth waiting for. */
+const apiTimeoutMs = 35_000
 const pollIntervalMs = 50
 /** The dashboard has to show a fault while it lasts, so it soon gives up a silent member of the store. */
 const storeTiming = { resendAfterMs: 1_000 }
@@ -82,7 +86,7 @@ export const dashboard: Actor<DashboardProtocol, DashboardArgs, DashboardState, 
       ctx,
       args,
       recorder,
-      new ApiClient(ctx, { apiservers, failsOver: true, fieldManager: 'kabuki-page' })
+      new ApiClient(ctx, { apiservers, failsOver: true, fieldManager: 'kabuki-page', timeoutMs: apiTimeoutMs })
     )
     const state: DashboardState = { recorder, server, listenAddress: undefined, pendingReplies: [] }
     recorder.poll()

@@ -113,6 +113,7 @@ export interface WriteOptions extends CallOptions {
 export interface PatchOptions extends WriteOptions {
   readonly type?: keyof typeof patchTypes // The default is a JSON merge patch.
   readonly force?: boolean // For an apply: take ownership of conflicting fields.
+  readonly fieldValidation?: 'Strict' // Rejects unknown fields. By default, the server drops them.
 }
 
 export interface Eviction {
@@ -215,7 +216,8 @@ export class ApiClient {
     options: PatchOptions = {}
   ): Flow<ApiResult<T>> {
     const type = options.type ?? 'merge'
-    const query = Object.assign(this.#query(options), { force: type === 'apply' ? options.force : undefined })
+    const force = type === 'apply' ? options.force : undefined
+    const query = Object.assign(this.#query(options), { force, fieldValidation: options.fieldValidation })
     const path = resourcePath(resource, target, options.subresource) + formatQuery(query)
     return this.#recordWrite(
       resource,

@@ -8,7 +8,7 @@ import type { Ref } from '../../runtime/actor/index.js'
 import { familyOf } from '../../runtime/std/index.js'
 import type { ChildSpec } from '../../runtime/supervisor/index.js'
 import type { ControllerOptions } from '../controllers/index.js'
-import { withGateDefaults } from '../feature-gates/index.js'
+import { versionedResourceName, withGateDefaults } from '../feature-gates/index.js'
 import { managerFlags, pickManagerFlags } from '../manager-flags/index.js'
 import { clusterDnsIndex, dnsActor, standInLabel } from '../names/index.js'
 import {
@@ -529,6 +529,7 @@ function dashboardArgs(
     token,
     title: `kabuki up: ${count(config.nodes, 'node')}, ${config.etcd === undefined ? count(stores.length, 'store') : 'stored in etcd'}`,
     controlSocket,
+    schemas: versionedResourceName(config.kubernetesVersion, 'schemas.json'),
     stores: (config.etcd === undefined
       ? stores
       : upTo(config.apiservers).map(index => etcdStorage(index, environment))

@@ -621,7 +621,12 @@ export const layout: Readonly<Record<string, Folder>> = {
 
   'lib/tools/dashboard/actions': { imports: ['lib/faults', 'lib/kubernetes/names'] },
   'lib/tools/dashboard/manifests': {
-    imports: [...base, ...of('kubernetes', 'object client yaml'), 'lib/tools/dashboard/actions', 'lib/tools/manifests']
+    imports: [
+      ...base,
+      ...of('kubernetes', 'names object client yaml'),
+      'lib/tools/dashboard/actions',
+      'lib/tools/manifests'
+    ]
   },
   'lib/tools/dashboard/stream': { imports: ['lib/runtime/std', 'lib/runtime/trace'] },
   'lib/tools/dashboard/live': {
@@ -678,9 +683,9 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/tools/chaos/experiment',
       'lib/tools/user-actors',
       ...of('observability/history', 'why cluster story compare'),
-      ...of('tools/dashboard', 'actions stream playground experiment-file views')
+      ...of('tools/dashboard', 'actions manifests stream playground experiment-file views')
     ],
-    types: ['lib/runtime/actor'],
+    types: ['lib/runtime/actor', 'lib/kubernetes/object'],
     packages: ['preact', '@preact/signals', '@xterm/xterm', '@xterm/addon-fit', 'msgpackr', 'yaml'],
     node: true
   },

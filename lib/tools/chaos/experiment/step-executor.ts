@@ -31,7 +31,7 @@ import {
   type Task
 } from './cluster-interface.js'
 import type { ConditionObserver } from './condition-observer.js'
-import type { ConditionResult } from './expected-condition.js'
+import type { ConditionResult, ObjectSelection } from './expected-condition.js'
 import type { ActionStep, Manifest, TargetCommand } from './experiment.js'
 import type { ExperimentProber } from './prober.js'
 import type { FloodReport } from './report.js'
@@ -261,9 +261,9 @@ export class StepExecutor {
       case 'apply':
         return yield* this.#apply(step.manifests)
       case 'patch':
-        return toConditionResult(yield* this.#client.patch(step.object, step.patch))
+        return yield* this.#writeFirstMatch(step.object, object => this.#client.patch(object, step.patch))
       case 'delete':
-        return yield* this.#delete(step.object)
+        return yield* this.#writeFirstMatch(step.object, object => this.#client.delete(object))
       case 'drain':
         return yield* this.#drain(step)
       case 'why':
@@ -379,16 +379,20 @@ export class StepExecutor {
   }
 
   /** A name with `*` means the first object that matches it and is not being deleted yet. */
-  *#delete(object: Extract<ActionStep, { verb: 'delete' }>['object']): Task<ConditionResult> {
+  /** A name with `*` stands for the first match that is not terminating. */
+  *#writeFirstMatch(
+    object: ObjectSelection,
+    write: (object: ObjectSelection) => Task<ApiResult<unknown>>
+  ): Task<ConditionResult> {
     const pattern = object.name ?? ''
-    if (!pattern.includes('*')) return toConditionResult(yield* this.#client.delete(object))
+    if (!pattern.includes('*')) return toConditionResult(yield* write(object))
     const list = yield* this.#client.list({ ...object, name: undefined })
     if (!list.ok) return toConditionResult(list)
     const name = list.value.items.find(
       ({ metadata }) => metadata.deletionTimestamp === undefined && matchesGlob(pattern, metadata.name)
     )?.metadata.name
     if (name === undefined) return { holds: false, text: `nothing matches ${object.resource}/${pattern}` }
-    return toConditionResult(yield* this.#client.delete({ ...object, name }))
+    return toConditionResult(yield* write({ ...object, name }))
   }
 
   *#drain({ node, withinMs, workloads }: Extract<ActionStep, { verb: 'drain' }>): Task<ConditionResult> {

@@ -10,11 +10,13 @@ import {
   readFault
 } from '../../../faults/index.js'
 import { isObjectActionName, type ObjectAction, replicasMax, textLengthMax } from './object-action.js'
+import { describeObjectKey } from './object-key.js'
 import { describeRaftAction, isRaftAction, isRaftActionName, type RaftAction, readRaftAction } from './raft-action.js'
 
 export type Action = Fault | ObjectAction | RaftAction
 
-const keyLengthMax = 256
+/** A key has at most a group, a plural, a namespace and a name. */
+const keyLengthMax = 1024
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -33,10 +35,14 @@ export function readAction(value: unknown): Action | string {
   return isObjectActionName(action) ? parseObjectAction(action, fields) : tryReadFault(fields)
 }
 
-function parseObjectAction(action: ObjectAction['action'], { text, key, replicas }: Fields): ObjectAction | string {
+function parseObjectAction(
+  action: ObjectAction['action'],
+  { text, key, replicas, patch }: Fields
+): ObjectAction | string {
   if (action !== 'apply') {
     if (typeof key !== 'string' || key === '' || key.length > keyLengthMax)
       return `${action} needs the key of an object`
+    if (action === 'edit') return parseEdit(key, patch)
     if (action !== 'scale') return { action, key }
     const isCount =
       typeof replicas === 'number' && Number.isInteger(replicas) && replicas >= 0 && replicas <= replicasMax
@@ -46,6 +52,13 @@ function parseObjectAction(action: ObjectAction['action'], { text, key, replicas
   return text.length > textLengthMax
     ? `the text is too large: the limit is ${textLengthMax / 1024} KiB`
     : { action, text }
+}
+
+function parseEdit(key: string, patch: unknown): ObjectAction | string {
+  if (typeof patch !== 'object' || patch === null || Array.isArray(patch)) return 'edit needs a patch as a JSON object'
+  return JSON.stringify(patch).length > textLengthMax
+    ? `the change is too large: the limit is ${textLengthMax / 1024} KiB`
+    : { action: 'edit', key, patch: patch as Fields }
 }
 
 function tryReadFault(fields: Fields): Fault | string {
@@ -62,6 +75,7 @@ export function describeAction(action: Action): string {
   if (isFault(action)) return faultSentence(action)
   if (isRaftAction(action)) return describeRaftAction(action)
   if (action.action === 'apply') return 'You apply objects'
-  if (action.action === 'scale') return `You scale ${action.key} to ${action.replicas}`
-  return `You ${action.action === 'remove' ? 'delete' : 'restart'} ${action.key}`
+  const object = describeObjectKey(action.key)
+  if (action.action === 'scale') return `You scale ${object} to ${action.replicas}`
+  return `You ${action.action === 'remove' ? 'delete' : action.action} ${object}`
 }

@@ -3,5 +3,6 @@
 export { type Action, describeAction, isActionName, isFault, readAction } from './action.js'
 export { apiLinkButton, type FaultButton, type FaultButtonTarget, faultButtonsFor } from './fault-buttons.js'
 export { type ObjectAction, replicasMax, restartableKinds, scalableKinds, textLengthMax } from './object-action.js'
+export { describeObjectKey, parseObjectKey } from './object-key.js'
 export { type FaultTargetKind, faultsFor, targetOfFault } from './offered-faults.js'
 export { isRaftAction, type RaftAction } from './raft-action.js'

@@ -10,6 +10,8 @@ import { formatKindAndName, type ObjectRef, readObjects, restartPatch } from '..
 import { leaveOut, type TimedAction, type Translation } from './step.js'
 
 const changedNothing = 'it was rejected, or has changed nothing'
+/** People share the file, so it has no Secret. */
+const noSecrets = 'a saved file holds no Secret: add it to `manifests` yourself'
 
 /** `later` has the actions that follow this one. */
 export function translateObjectAction(
@@ -32,25 +34,28 @@ export function translateObjectAction(
   if (deed.action === 'apply') return translateApply(objects, changed)
   const { name, namespace = 'default' } = first.metadata
   const scope = namespace === 'default' ? {} : { namespace }
-  if (deed.action === 'remove') {
-    const pattern = patternOf(first as TracedObject)
-    const fields = { delete: `${resourceOf(first)}/${pattern ?? name}`, ...scope }
-    return { step: { words: ['delete', pattern ?? name], fields, ...(pattern && { comment: `This was ${name}.` }) } }
-  }
-  // The playground's own time gives the new ReplicaSet the same name, on which later steps may rely.
-  const patch =
-    deed.action === 'scale' ? { spec: { replicas: deed.replicas } } : restartPatch(formatTime(history.time.msAt(atUs)))
-  return {
-    step: { words: [deed.action, name], fields: { patch: `${resourceOf(first)}/${name}`, ...scope, with: patch } }
-  }
+  const pattern = patternOf(first as TracedObject)
+  const target = `${resourceOf(first)}/${pattern ?? name}`
+  const comment = pattern && { comment: `This was ${name}.` }
+  if (deed.action === 'remove')
+    return { step: { words: ['delete', pattern ?? name], fields: { delete: target, ...scope }, ...comment } }
+  if (first.kind === 'Secret') return leaveOut(noSecrets)
+  const fields = { patch: target, ...scope, with: patchOf(history, deed, atUs) }
+  return { step: { words: [deed.action, pattern ?? name], fields, ...comment } }
 }
 
-/** People share the file, so it has no Secret. */
+function patchOf(history: ClusterHistory, action: ObjectAction, atUs: number): object {
+  if (action.action === 'edit') return action.patch
+  if (action.action === 'scale') return { spec: { replicas: action.replicas } }
+  // The playground's own time gives the new ReplicaSet the same name, on which later steps may rely.
+  return restartPatch(formatTime(history.time.msAt(atUs)))
+}
+
 function translateApply(objects: readonly ObjectRef[], changed: readonly ObjectRef[]): Translation {
   const kept = changed.filter(({ kind }) => kind !== 'Secret')
   const reasons = [
     ...(changed.length < objects.length ? [changedNothing] : []),
-    ...(kept.length < changed.length ? ['a saved file holds no Secret: add it to `manifests` yourself'] : [])
+    ...(kept.length < changed.length ? [noSecrets] : [])
   ]
   const reason = reasons.join(', or ')
   const [first] = kept

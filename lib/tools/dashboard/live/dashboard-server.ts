@@ -8,7 +8,13 @@ import { resourcesPort } from '../../../io/resources/index.js'
 import type { ApiClient } from '../../../kubernetes/client/index.js'
 import { ask, type Context, type Flow, type FlowHandle, type Outcome } from '../../../runtime/actor/index.js'
 import { type Action, describeAction, isFault, isRaftAction, type ObjectAction, readAction } from '../actions/index.js'
-import { performObjectAction } from '../manifests/index.js'
+import {
+  type ActionResult,
+  locateObject,
+  performObjectAction,
+  readObject,
+  selectWorkingServer
+} from '../manifests/index.js'
 import type { ClusterRecorder, RecorderContext } from './cluster-recorder.js'
 import { type ApiEndpoint, PodStreams } from './pod-streams.js'
 import {
@@ -28,6 +34,8 @@ export interface DashboardServerOptions {
   readonly title: string
   /** The path of the cluster's control socket. */
   readonly controlSocket: string
+  /** The name of the resource that has the schemas of the cluster's Kubernetes version. */
+  readonly schemas: string
   /** The API server's endpoint. Without it, the dashboard offers no logs or terminal. */
   readonly api?: ApiEndpoint
 }
@@ -108,7 +116,7 @@ export class DashboardServer {
     }
     const { path, query } = access
     const control = controlRoutes.get(path)
-    const method = path === 'deed' ? 'POST' : (control?.verb ?? 'GET')
+    const method = path === 'deed' || path === 'object' ? 'POST' : (control?.verb ?? 'GET')
     if (request.method !== method) {
       return this.#respond(
         request.id,
@@ -119,6 +127,8 @@ export class DashboardServer {
       return this.#respond(request.id, textResponse(400, 'only the terminal accepts a WebSocket'))
     }
     if (path === 'deed') this.#ctx.run(this.#respondWith(request.id, this.#perform(request)))
+    else if (path === 'object') this.#ctx.run(this.#respondWith(request.id, this.#serveObject(request)))
+    else if (path === 'schemas') this.#ctx.run(this.#respondWith(request.id, this.#serveSchemas()))
     else if (path === 'logs' || path === 'terminal')
       this.#ctx.run(this.#respondWith(request.id, this.#podStreams.relay(path, query, request)))
     else if (control !== undefined)
@@ -156,6 +166,20 @@ export class DashboardServer {
       ? encoder.encode(decoder.decode(file.value).replace(/data-source="[\w-]*"/, 'data-source="live"'))
       : file.value
     return { status: 200, headers: responseHeaders(type), body }
+  }
+
+  *#serveSchemas(): Flow<DashboardResponse> {
+    const file = yield* ask(this.#ctx.port(resourcesPort), resourceTimeoutMs, 'read', { name: this.#options.schemas })
+    if (!file.ok) return textResponse(500, `the schemas cannot be read: ${file.error.detail}`)
+    return { status: 200, headers: responseHeaders('application/json'), body: file.value }
+  }
+
+  /** An edit starts from the API server's object, because the stream's copy may be old, and hides private fields. */
+  *#serveObject({ body }: HttpRequest): Flow<DashboardResponse> {
+    const key = (parseJsonBody(body) as { readonly key?: unknown } | null | undefined)?.key
+    if (typeof key !== 'string') return textResponse(400, 'the body must have the key of an object')
+    const object = yield* readObject(this.#api, key)
+    return typeof object === 'string' ? textResponse(422, object) : jsonResponse(object)
   }
 
   // Trace streams
@@ -232,12 +256,7 @@ export class DashboardServer {
     const params = body.length === 0 ? {} : parseJsonBody(body)
     if (params === undefined) return textResponse(400, 'the body must be JSON')
     const result = yield* this.#callControl(method, params)
-    if (!result.ok) return textResponse(409, result.error.detail)
-    return {
-      status: 200,
-      headers: responseHeaders('application/json'),
-      body: encoder.encode(JSON.stringify(result.value))
-    }
+    return result.ok ? jsonResponse(result.value) : textResponse(409, result.error.detail)
   }
 
   #callControl(method: string, params: unknown): Flow<Outcome<unknown>> {
@@ -245,16 +264,24 @@ export class DashboardServer {
     return ask(this.#ctx.port(controlPort), controlTimeoutMs, 'request', call)
   }
 
-  *#change(action: ObjectAction): Flow<{ readonly ok: boolean; readonly text: string }> {
-    const object = 'key' in action ? yield* this.#recorder.findObject(action.key) : undefined
-    if ('key' in action && object === undefined) return { ok: false, text: `${action.key} does not exist` }
+  *#change(action: ObjectAction): Flow<ActionResult> {
     const atUs = this.#recorder.clock.nowUs()
     this.#recorder.addRecords([
       { what: 'deed', atUs, deed: action.action, text: describeAction(action), targets: [], isHarm: false }
     ])
+    const outage = yield* selectWorkingServer(this.#api)
+    if (outage !== undefined) return { ok: false, text: `${outage}. Nothing was changed.` }
+    const object = 'key' in action ? yield* locateObject(this.#api, action.key) : undefined
+    if (typeof object === 'string') return { ok: false, text: object }
     return yield* performObjectAction(this.#api, action, object, this.#ctx.clusterMs)
   }
 }
+
+const jsonResponse = (value: unknown): DashboardResponse => ({
+  status: 200,
+  headers: responseHeaders('application/json'),
+  body: encoder.encode(JSON.stringify(value))
+})
 
 function parseActionBody(body: Uint8Array): Action | string {
   const value = parseJsonBody(body)

@@ -14,6 +14,7 @@ import {
   requireName,
   withoutServerFields
 } from '../../manifests/index.js'
+import { send } from './api-servers.js'
 
 /** The outcome of an action, with a message for the user. */
 export interface ActionResult {
@@ -54,9 +55,11 @@ function* applyObject(
   type: ApplyMethod
 ): Flow<ApiResult<unknown>> {
   const target = { name: object.metadata.name, namespace: object.metadata.namespace ?? namespaceDefault }
-  const response = yield* type === 'create'
-    ? api.create(resource, { ...object, metadata: { ...object.metadata, ...target } })
-    : api.patch(resource, target, object, { type, ...(type === 'apply' && { force: true }) })
+  const response = yield* send(api, options =>
+    type === 'create'
+      ? api.create(resource, { ...object, metadata: { ...object.metadata, ...target } }, options)
+      : api.patch(resource, target, object, { ...options, type, ...(type === 'apply' && { force: true }) })
+  )
   const fallback = response.ok ? undefined : fallbackAfter(type, response.error)
   return fallback === undefined ? response : yield* applyObject(api, resource, object, fallback)
 }
@@ -65,7 +68,7 @@ function* applyObject(
 export function* removeObject(api: ApiClient, object: ObjectRef): Flow<ActionResult> {
   const resource = yield* discoverResource(api, object)
   if (typeof resource === 'string') return { ok: false, text: resource }
-  const response = yield* api.delete(resource, object.metadata, { propagationPolicy: 'Background' })
+  const response = yield* deleteOnce(api, resource, object)
   if (response.ok) return { ok: true, text: `${formatKindAndName(object)} was deleted.` }
   return {
     ok: false,
@@ -73,6 +76,17 @@ export function* removeObject(api: ApiClient, object: ObjectRef): Flow<ActionRes
       ? `${formatKindAndName(object)} was already deleted.`
       : `${formatKindAndName(object)}: ${response.error.message}.`
   }
+}
+
+/** A deletion that may be repeated names the UID, or else it could hit the object's replacement. */
+function* deleteOnce(api: ApiClient, resource: Resource, { metadata }: ObjectRef): Flow<ApiResult<unknown>> {
+  const found = api.connection.hasBalancer
+    ? yield* send(api, options => api.get(resource, metadata, options))
+    : undefined
+  if (found?.ok === false) return found
+  const uid = found?.value.metadata.uid
+  const deletion = { propagationPolicy: 'Background', ...(uid !== undefined && { preconditions: { uid } }) } as const
+  return yield* send(api, options => api.delete(resource, metadata, deletion, options))
 }
 
 export const formatKindAndName = ({ kind, metadata }: ObjectRef): string => `${kind} ${metadata.name}`
@@ -100,7 +114,7 @@ export function readObjects(text: string): readonly ObjectRef[] | string {
 
 // Discovery
 
-interface ApiResourceList {
+export interface ApiResourceList {
   readonly resources: readonly { readonly name: string; readonly kind: string; readonly namespaced: boolean }[]
 }
 
@@ -109,7 +123,8 @@ export function* discoverResource(api: ApiClient, { apiVersion, kind }: ObjectRe
   const [version = '', group = ''] = apiVersion.split('/').reverse()
   const unknownKindMessage = `this cluster has no kind ${kind} in ${apiVersion}`
   const parts = [group, version].filter(part => part !== '').map(encodeURIComponent)
-  const discovery = yield* api.call<ApiResourceList>('GET', `${group === '' ? '/api' : '/apis'}/${parts.join('/')}`)
+  const path = `${group === '' ? '/api' : '/apis'}/${parts.join('/')}`
+  const discovery = yield* send(api, options => api.call<ApiResourceList>('GET', path, undefined, options))
   if (!discovery.ok) return isNotFound(discovery) ? unknownKindMessage : discovery.error.message
   const match = discovery.value.resources.find(
     ({ name, kind: resourceKind }) => resourceKind === kind && !name.includes('/')

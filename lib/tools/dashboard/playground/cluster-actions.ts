@@ -8,6 +8,7 @@ import type { TraceRecord } from '../../../runtime/trace/index.js'
 import {
   type Action,
   describeAction,
+  describeObjectKey,
   isFault,
   isRaftAction,
   type ObjectAction,
@@ -42,7 +43,8 @@ function performRaftAction(action: RaftAction, { cluster, raft, record }: Action
 function changeObjects(action: ObjectAction, { cluster, objects, record }: ActionTarget): PendingResult<ActionResult> {
   const { timeline, cluster: clock } = cluster.world
   const object = 'key' in action ? objects.referenceOf(action.key) : undefined
-  if ('key' in action && object === undefined) return rejectedAction(`${action.key} no longer exists.`)
+  if ('key' in action && object === undefined)
+    return rejectedAction(`${describeObjectKey(action.key)} no longer exists.`)
   const targets = 'key' in action ? [action.key] : []
   const text = describeAction(action)
   record({ what: 'deed', atUs: timeline.nowUs, deed: action.action, text, targets, isHarm: false })

@@ -26,6 +26,7 @@ export const readLink = (text: string): PlaygroundLink | SimLink | string => par
 
 function actionToArgs(action: Action): ActionArgs {
   if (action.action === 'scale') return { args: [action.key, String(action.replicas)], options: [] }
+  if (action.action === 'edit') return { args: [action.key, JSON.stringify(action.patch)], options: [] }
   if (isRaftAction(action))
     return { args: action.targets, options: 'message' in action ? [['message', String(action.message)]] : [] }
   if (!isFault(action)) return { args: [action.action === 'apply' ? action.text : action.key], options: [] }
@@ -48,6 +49,7 @@ function actionToArgs(action: Action): ActionArgs {
 function argsToFields(action: string, { args, options }: ActionArgs): object {
   const [first, second, ...rest] = args
   if (action === 'apply') return { action, text: first }
+  if (action === 'edit') return { action, key: first, patch: parseJson(second) }
   if (action === 'remove' || action === 'restart') return { action, key: first }
   if (action === 'scale')
     return { action, key: first, replicas: /^\d+$/.test(second ?? '') ? Number(second) : undefined }
@@ -66,3 +68,11 @@ function argsToFields(action: string, { args, options }: ActionArgs): object {
 
 const killFlags = (args: readonly string[]): object =>
   Object.fromEntries(args.map(arg => [arg === 'down' ? 'stayDown' : arg, true]))
+
+function parseJson(text = ''): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}

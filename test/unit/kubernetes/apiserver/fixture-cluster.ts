@@ -214,10 +214,10 @@ export class TestCluster {
   /** Runs the real kubectl and returns its standard output and standard error. */
   kubectl(
     args: readonly string[],
-    { cwd, input = '' }: { readonly cwd?: string; readonly input?: string } = {}
+    { cwd, input = '', env: variables }: { readonly cwd?: string; readonly input?: string; readonly env?: object } = {}
   ): Promise<string> {
     // Garbage collection would take a third of the CPU time of this short-lived process.
-    const env = { HOME: this.directory, GOGC: 'off' }
+    const env = { HOME: this.directory, GOGC: 'off', ...variables }
     return new Promise(resolve => {
       const fullArgs = [`--kubeconfig=${this.kubeconfig()}`, ...args]
       execFile(kubectlPath(), fullArgs, { cwd, env }, (_error, out, err) => resolve(out + err)).stdin?.end(input)

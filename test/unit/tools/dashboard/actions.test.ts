@@ -2,7 +2,13 @@
 
 import t from 'tap'
 import { catalogue } from '../../../../lib/faults/index.js'
-import { faultButtonsFor, faultsFor, readAction, targetOfFault } from '../../../../lib/tools/dashboard/actions/index.js'
+import {
+  describeAction,
+  faultButtonsFor,
+  faultsFor,
+  readAction,
+  targetOfFault
+} from '../../../../lib/tools/dashboard/actions/index.js'
 
 const defaultOptions = { stayDown: false, peer: undefined, delayMs: 200 }
 const machine = { target: 'worker-1', isMachine: true, state: 'running', isLeader: false, hasLinkFaults: false }
@@ -91,4 +97,22 @@ t.test('the scale action requires a replica count, and the restart action requir
   for (const replicas of [undefined, -1, 1.5, '3', 2 ** 31])
     t.match(readAction({ ...scale, replicas }), /^replicas must be a whole number/)
   t.equal(readAction({ action: 'restart' }), 'restart needs the key of an object')
+})
+
+t.test('the sentence of an action names its object by kind and name', async t => {
+  const rows = [
+    ['validatingwebhookconfigurations/policy', 'ValidatingWebhookConfiguration policy'],
+    ['minions/worker-1', 'Node worker-1'],
+    ['services/specs/shop/web', 'Service web in shop'],
+    ['apiregistration.k8s.io/apiservices/v1.apps', 'APIService v1.apps'],
+    ['example.com/widgets/default/one', 'widgets.example.com one'],
+    ['example.com/widgets/one', 'widgets.example.com one']
+  ] as const
+  for (const [key, name] of rows) t.equal(describeAction({ action: 'remove', key }), `You delete ${name}`)
+})
+
+t.test('an edit needs a patch that is an object of limited size', async t => {
+  const edit = patch => readAction({ action: 'edit', key: 'minions/a', patch })
+  for (const patch of [undefined, null, [], '{}']) t.equal(edit(patch), 'edit needs a patch as a JSON object')
+  t.match(edit({ a: 'a'.repeat(256 * 1024) }), /too large/)
 })

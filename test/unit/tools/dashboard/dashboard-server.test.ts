@@ -96,7 +96,13 @@ put('configmaps/default/old', configMap('old'))
 recordWrite(1_234_567, 'old', store.mvcc.revision)
 for (const n of [1, 2]) put('configmaps/default/busy', configMap('busy', { n }))
 put('events/default/old', { apiVersion: 'v1', kind: 'Event', metadata: { name: 'old' }, type: 'Normal' })
-host.start('root/dashboard', dashboard, { token, title: 'a test', controlSocket: '/nowhere', stores, apiservers: [] })
+host.start('root/dashboard', dashboard, {
+  token,
+  title: 'a test',
+  controlSocket: '/nowhere',
+  stores,
+  apiservers: ['control-0/apiserver']
+})
 await until('it listens', async () => owner !== '')
 
 let ids = 0
@@ -357,5 +363,8 @@ t.test('a dashboard action is sent as a kabuki chaos request, and its result is 
   t.hasStrict(await post({ action: 'slow', targets: ['a', 'b'], delayMs: 50 }), { status: 200 })
   t.hasStrict(controlCalls.at(-1).params, { action: 'slow', targets: ['a', 'b'], delayMs: 50 })
   t.hasStrict(await post({ action: 'pause', targets: ['nobody'] }), { status: 409, text: 'there is no nobody\n' })
-  t.match(await post({ action: 'remove', key: 'pods/default/none' }), { status: 422, text: /none does not exist/ })
+  t.match(await post({ action: 'remove', key: 'pods/default/none' }), {
+    status: 422,
+    text: /^No API server responds. Nothing was changed/
+  })
 })

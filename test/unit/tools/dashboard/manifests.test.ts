@@ -2,31 +2,14 @@
 // workloads.
 
 import t from 'tap'
-import { ApiClient } from '../../../../lib/kubernetes/client/index.js'
 import { applyText, performObjectAction, removeObject } from '../../../../lib/tools/dashboard/manifests/index.js'
 import { TestCluster } from '../../kubernetes/apiserver/fixture-cluster.js'
+import { clientRunnerOf } from './run-with-client.js'
 
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())
 
-/** Runs a flow with an API client and returns its result. */
-const runWithClient = (flow: (client: ApiClient) => Generator<any, any, any>): Promise<any> =>
-  new Promise(resolve => {
-    const performer = {
-      name: 'performer',
-      init: (ctx: any) =>
-        void ctx.run(
-          (function* () {
-            resolve(
-              yield* flow(new ApiClient(ctx, { apiservers: ['control-0/apiserver' as never], fieldManager: 'page' }))
-            )
-          })()
-        ),
-      on: {}
-    }
-    cluster.host.start(`root/performer-${++performers}`, performer)
-  })
-let performers = 0
+const runWithClient = clientRunnerOf(cluster)
 const apply = (text: string) => runWithClient(client => applyText(client, text))
 
 t.test('the objects of a manifest are applied in order', async t => {

@@ -75,7 +75,7 @@ t.test('a user can apply objects, kill the leader to cause an election, and dele
   t.strictSame(readyPods(history), [], "the Deployment's pods are deleted")
   t.match(playground.perform({ action: 'remove', key: 'deployments/default/web' }).value, {
     ok: false,
-    text: /deployments\/default\/web no longer exists/
+    text: /Deployment web no longer exists/
   })
 })
 

@@ -35,6 +35,14 @@ const parse = (text): any => readYaml(text).value
 const fault = (action, target, options = {}) => ({ action, targets: [target], ...options })
 const configMap = name => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } })
 
+const containers = [
+  { name: 'other', image: 'nginx' },
+  { $patch: 'delete', name: 'web' }
+]
+const podSpec = { '$setElementOrder/containers': [{ name: 'other' }], containers, dnsPolicy: null }
+const labelling = { metadata: { labels: { edited: 'yes' } } }
+const renaming = { spec: { template: { spec: podSpec } } }
+
 const cases = {
   'a fault keeps its options, and a heal is a step': [
     [fault('lose', 'worker-1', { share: 0.5, forMs: 90_000 }), { action: 'heal', all: true }],
@@ -87,6 +95,24 @@ const cases = {
       { name: 'delete-default', delete: 'serviceaccount/default', namespace: 'kube-public' },
       { name: 'delete-worker-3', delete: 'node/worker-3' }
     ]
+  ],
+  'an edit becomes a patch': [
+    [
+      pod => ({ action: 'edit', key: `pods/default/${pod}`, patch: labelling }),
+      { action: 'edit', key: web, patch: renaming }
+    ],
+    [
+      { name: 'edit-web-HASH', patch: 'pod/web-HASH-*', with: labelling },
+      { name: 'edit-web', patch: 'deployment/web', with: renaming }
+    ]
+  ],
+  'an edit of a Secret is left out': [
+    [
+      { action: 'apply', text: JSON.stringify({ ...configMap('s'), kind: 'Secret' }) },
+      { action: 'edit', key: 'secrets/default/s', patch: { data: { a: 'b25l' } } }
+    ],
+    [],
+    [/holds no Secret/, /^"You edit Secret s" at 6\.0 s is left out, because a saved file holds no Secret/]
   ],
   'an action on Raft is reported': [
     [fault('timeout', 'control-1')],

@@ -9,6 +9,13 @@ const specialCharacters = 'a: "b, c:d&e=f" # 100 %\n- ~ + \u{1f600} <script>\r\n
 
 const links = [
   {
+    text: 'seed=7&deeds=1:edit:configmaps/default/a:%7B%22data%22%3A%7B%22a%22%3Anull%2C%22b%22%3A%22c%3Dd%22%7D%7D',
+    link: {
+      seed: 7,
+      deeds: [at(1000, { action: 'edit', key: 'configmaps/default/a', patch: { data: { a: null, b: 'c=d' } } })]
+    }
+  },
+  {
     text: 'seed=7&deeds=1:scale:deployments/shop/web:0,2:restart:daemonsets/default/agent',
     link: {
       seed: 7,
