@@ -4,6 +4,8 @@
 import { advanceClockInSteps, type ClockParams } from './advance-clock.js'
 
 export interface AdvanceProgress {
+  /** The length of the whole advance, for a page that did not start it. */
+  readonly advanceMs: number
   readonly doneMs: number
   readonly isOver: boolean
   readonly error?: string
@@ -16,7 +18,7 @@ const advanceMsMax = 86_400_000
 export class BackgroundAdvance {
   readonly #moveClock: MoveClock
   /** The progress of the running advance, or of the last one. */
-  progress: AdvanceProgress = { doneMs: 0, isOver: true }
+  progress: AdvanceProgress = { advanceMs: 0, doneMs: 0, isOver: true }
   #isStopping = false
 
   constructor(moveClock: MoveClock) {
@@ -28,7 +30,7 @@ export class BackgroundAdvance {
     if (typeof advanceMs !== 'number' || !(advanceMs > 0 && advanceMs <= advanceMsMax))
       throw new Error(`advanceMs must be a number above 0 and at most ${advanceMsMax}`)
     if (!this.progress.isOver) throw new Error('the clock is already being advanced: wait until that has finished')
-    this.progress = { doneMs: 0, isOver: false }
+    this.progress = { advanceMs, doneMs: 0, isOver: false }
     this.#isStopping = false
     void this.#run(advanceMs)
   }

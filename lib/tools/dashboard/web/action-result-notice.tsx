@@ -1,12 +1,16 @@
-// Shows the result of the last action for a few seconds. An error stays until the user closes it.
+// Shows the result of the last action for a few seconds. An error stays until the user closes it. While a
+// result is slow to arrive, it says so.
 
-import { useEffect } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import type { DashboardState } from './dashboard-state.js'
+import { pendingActions } from './pending-actions.js'
 
 const displayMs = 8000
+const slowAfterMs = 1000
 
 export function Notice({ dashboard }: { readonly dashboard: DashboardState }) {
   const notice = dashboard.notice.value
+  const isWaiting = useIsWaiting()
   const close = (): void => {
     dashboard.notice.value = undefined
   }
@@ -17,6 +21,11 @@ export function Notice({ dashboard }: { readonly dashboard: DashboardState }) {
   }, [notice])
   return (
     <div role="status" class="notice">
+      {isWaiting && (
+        <p class="soft">
+          <span>Waiting for the cluster to respond…</span>
+        </p>
+      )}
       {notice !== undefined && (
         <p class={notice.isError ? 'bad' : ''}>
           <span>{notice.text}</span>
@@ -27,4 +36,15 @@ export function Notice({ dashboard }: { readonly dashboard: DashboardState }) {
       )}
     </div>
   )
+}
+
+function useIsWaiting(): boolean {
+  const isPending = pendingActions.value.length > 0
+  const [isSlow, setSlow] = useState(false)
+  useEffect(() => {
+    if (!isPending) return setSlow(false)
+    const timer = setTimeout(() => setSlow(true), slowAfterMs)
+    return () => clearTimeout(timer)
+  }, [isPending])
+  return isPending && isSlow
 }

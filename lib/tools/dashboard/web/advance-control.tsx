@@ -1,8 +1,9 @@
 // The control that advances the cluster's clock, and shows how far that has got.
 
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { formatDurationUs } from '../../../observability/history/story/index.js'
 import type { DashboardState } from './dashboard-state.js'
+import { LiveSource } from './live-source.js'
 
 /** With Kubernetes' defaults, these outlast a leader's Lease, a node's grace period, and a pod's toleration. */
 const simulatedDurationsMs = [20_000, 60_000, 360_000]
@@ -13,6 +14,9 @@ const durationMsDefault = 60_000
 export function AdvanceControl({ dashboard }: { readonly dashboard: DashboardState }) {
   const [byMs, setDuration] = useState(durationMsDefault)
   const { source } = dashboard
+  useEffect(() => {
+    if (source instanceof LiveSource) void source.findAdvance(advanceMs => dashboard.advanceClock(advanceMs))
+  }, [dashboard])
   if (source.advanceClock === undefined || source.isSystem === true || dashboard.hasEnded.value) return null
   const running = dashboard.runningAdvance.value
   const durationsMs = source.kind === 'live' ? liveDurationsMs : simulatedDurationsMs

@@ -12,8 +12,11 @@ import { listenToKeys } from './keyboard.js'
 import { LazyWhyPanel } from './lazy-why-panel.js'
 import { Inspector } from './machine-actor-inspector.js'
 import { MachineList } from './machine-list.js'
+import { isEditorOpen } from './manifest-draft.js'
 import { Editor } from './manifest-editor.js'
 import { ProblemList, QuorumBanner, useProblems } from './problems.js'
+import { ignoreRepeatedPresses } from './repeated-presses.js'
+import { isClusterStopped, isStatusUnknown, StoppedBanner } from './stopped-cluster.js'
 import { Timeline } from './timeline.js'
 import { viewsOf } from './views/index.js'
 import { VerdictBanner } from './violation-banner.js'
@@ -28,11 +31,14 @@ export function App({
 }) {
   useEffect(() => () => dashboard.stop(), [dashboard])
   useEffect(() => listenToKeys(dashboard), [dashboard])
+  useEffect(ignoreRepeatedPresses, [])
   useEffect(() => {
     document.title = `${dashboard.source.title} – kabuki`
   }, [dashboard.source.title])
   const phonePane = dashboard.view.value === 'stage' ? 'stage' : 'view'
   useEffect(() => document.querySelector('#page')?.setAttribute('data-phone', phonePane), [phonePane])
+  const isUnknown = isStatusUnknown(dashboard)
+  useEffect(() => void document.querySelector('#page')?.toggleAttribute('data-unknown', isUnknown), [isUnknown])
   const problems = useProblems(dashboard)
   const views = viewsOf(dashboard.source)
   const view = views.find(({ name }) => name === dashboard.view.value) ?? views[0]
@@ -41,11 +47,7 @@ export function App({
       <Header dashboard={dashboard} openFile={openFile} />
       <ExperimentBanner dashboard={dashboard} />
       {dashboard.source.controlPlane !== undefined && <WaitBanner dashboard={dashboard} />}
-      {dashboard.source.isSystem === true ? (
-        <VerdictBanner dashboard={dashboard} />
-      ) : (
-        <QuorumBanner problems={problems} />
-      )}
+      <Banner dashboard={dashboard} problems={problems} />
       <MachineList dashboard={dashboard}>
         <ProblemList problems={problems} />
       </MachineList>
@@ -58,7 +60,7 @@ export function App({
         )}
         <Notice dashboard={dashboard} />
       </main>
-      {isSidePanelOpen(dashboard) && <SidePanel dashboard={dashboard} />}
+      {openPanelsOf(dashboard).length > 0 && <SidePanel dashboard={dashboard} />}
       <footer>
         <Timeline dashboard={dashboard} />
         <Story dashboard={dashboard} />
@@ -68,12 +70,45 @@ export function App({
   )
 }
 
-const isSidePanelOpen = ({ draft, selection, question, isHelpOpen }: DashboardState): boolean =>
-  isHelpOpen.value ||
-  question.value !== undefined ||
-  draft.value !== undefined ||
-  selection.value?.what === 'machine' ||
-  selection.value?.what === 'actor'
+function Banner({
+  dashboard,
+  problems
+}: {
+  readonly dashboard: DashboardState
+  readonly problems: ReturnType<typeof useProblems>
+}) {
+  if (dashboard.source.isSystem === true) return <VerdictBanner dashboard={dashboard} />
+  return isClusterStopped(dashboard) ? <StoppedBanner dashboard={dashboard} /> : <QuorumBanner problems={problems} />
+}
+
+const panels = { help: Help, editor: Editor, why: LazyWhyPanel, inspector: Inspector }
+
+interface OpenPanel {
+  readonly name: keyof typeof panels
+  /** What the panel is about. A panel that gets another subject counts as newly opened. */
+  readonly subject: unknown
+}
+
+function openPanelsOf({ isHelpOpen, question, selection, source }: DashboardState): OpenPanel[] {
+  const { what, name } = selection.value ?? {}
+  const all: OpenPanel[] = [
+    { name: 'help', subject: isHelpOpen.value },
+    { name: 'editor', subject: isEditorOpen.value && source.perform !== undefined },
+    { name: 'why', subject: question.value },
+    { name: 'inspector', subject: (what === 'machine' || what === 'actor') && name }
+  ]
+  return all.filter(({ subject }) => subject !== undefined && subject !== false)
+}
+
+/** Puts the panel that was opened last at the top, where it is in view. */
+function useNewestFirst(open: readonly OpenPanel[]): readonly OpenPanel[] {
+  const order = useRef<readonly OpenPanel[]>([])
+  const isIn = (list: readonly OpenPanel[], panel: OpenPanel): boolean =>
+    list.some(({ name, subject }) => name === panel.name && subject === panel.subject)
+  const opened = open.filter(panel => !isIn(order.current, panel))
+  order.current = [...opened, ...order.current.filter(panel => isIn(open, panel))]
+  return order.current
+}
 
 /**
  * The side panel takes the focus, so that screen readers announce it and its buttons are easy to reach. Closing it
@@ -81,9 +116,9 @@ const isSidePanelOpen = ({ draft, selection, question, isHelpOpen }: DashboardSt
  */
 function SidePanel({ dashboard }: { readonly dashboard: DashboardState }) {
   const box = useRef<HTMLElement>(null)
+  const shown = useNewestFirst(openPanelsOf(dashboard))
   const previousFocus = useRef(document.activeElement)
-  const { what, name } = dashboard.selection.value ?? {}
-  const chosen = what === 'machine' || what === 'actor' ? name : undefined
+  const chosen = shown.find(({ name }) => name === 'inspector')?.subject
   useEffect(() => {
     const { activeElement } = document
     if (box.current?.contains(activeElement)) return
@@ -98,14 +133,14 @@ function SidePanel({ dashboard }: { readonly dashboard: DashboardState }) {
     observer.observe(document.querySelector('#stage') as Element)
     return () => observer.disconnect()
   }, [])
-  useEffect(() => box.current?.scrollTo(0, 0), [dashboard.isHelpOpen.value, dashboard.question.value])
+  useEffect(() => void box.current?.scrollTo(0, 0), [shown[0]])
   useEffect(() => () => (previousFocus.current as HTMLElement | null)?.focus({ preventScroll: true }), [])
   return (
     <aside id="side" aria-label="Details" ref={box} tabIndex={-1}>
-      {dashboard.isHelpOpen.value && <Help dashboard={dashboard} />}
-      {dashboard.draft.value !== undefined && <Editor dashboard={dashboard} />}
-      {dashboard.question.value !== undefined && <LazyWhyPanel dashboard={dashboard} />}
-      <Inspector dashboard={dashboard} />
+      {shown.map(({ name }) => {
+        const Panel = panels[name]
+        return <Panel key={name} dashboard={dashboard} />
+      })}
     </aside>
   )
 }

@@ -94,8 +94,6 @@ export class DashboardState {
   readonly question: Signal<Question | undefined> = signal(undefined)
   /** The answer that the Why panel shows. The message diagram dims whatever is not part of it. */
   readonly answer: Signal<WhyAnswer | undefined> = signal(undefined)
-  /** The text in the manifest editor, or undefined if the editor is closed. */
-  readonly draft: Signal<string | undefined> = signal(undefined)
   readonly isHelpOpen: Signal<boolean> = signal(false)
   /**
    * The name of the selected view. For the value "stage", a phone displays only the machine list, and a larger screen

@@ -7,6 +7,7 @@ import { apiLinkButton, type FaultButton, type FaultButtonTarget, faultButtonsFo
 import { compareNatural, type MachineView, machineListAt } from '../views/index.js'
 import type { DashboardState } from './dashboard-state.js'
 import { LazyFaultForm } from './lazy-fault-form.js'
+import { performOnce } from './pending-actions.js'
 
 const delaysMs = [20, 200, 2000]
 
@@ -106,7 +107,7 @@ function Button({
 }) {
   return (
     <li>
-      <button type="button" class={isDestructive ? 'harm' : ''} onClick={() => dashboard.perform(fault)}>
+      <button type="button" class={isDestructive ? 'harm' : ''} onClick={() => performOnce(dashboard, fault)}>
         {title}
       </button>
       <span class="soft">{hint}</span>

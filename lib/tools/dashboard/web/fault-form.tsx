@@ -16,6 +16,7 @@ import {
 import { faultNames } from '../../user-actors/index.js'
 import { type FaultTargetKind, faultsFor, readAction, targetOfFault } from '../actions/index.js'
 import type { DashboardState } from './dashboard-state.js'
+import { performOnce } from './pending-actions.js'
 
 export interface FaultFormProps {
   readonly dashboard: DashboardState
@@ -95,7 +96,7 @@ export function FaultOptionsForm({ dashboard, victim, target, other, kind, sugge
       ...Object.fromEntries(provided)
     })
     if (typeof action === 'string') dashboard.notice.value = { text: action, isError: true }
-    else void dashboard.perform(action)
+    else void performOnce(dashboard, action)
   }
   return (
     <form
@@ -120,7 +121,7 @@ export function FaultOptionsForm({ dashboard, victim, target, other, kind, sugge
           Inject
         </button>{' '}
         {!isFull && (
-          <button type="button" onClick={() => dashboard.perform({ action: 'heal', targets: healedTargets })}>
+          <button type="button" onClick={() => performOnce(dashboard, { action: 'heal', targets: healedTargets })}>
             Heal
           </button>
         )}

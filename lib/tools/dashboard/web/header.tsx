@@ -4,6 +4,8 @@ import type { DashboardState } from './dashboard-state.js'
 import { TraceFileChooser } from './empty-state-screen.js'
 import { formatDisplayTime } from './format-time.js'
 import { IncidentMenu } from './incident-menu.js'
+import { isEditorOpen } from './manifest-draft.js'
+import { performOnce } from './pending-actions.js'
 import { nextTheme, theme } from './theme.js'
 
 interface SpeedButton {
@@ -52,14 +54,18 @@ export function Header({
         ) : (
           <>
             {dashboard.source.isSystem !== true && (
-              <button type="button" title="Apply your own objects as YAML (a)" onClick={() => toggleEditor(dashboard)}>
+              <button
+                type="button"
+                title="Apply your own objects as YAML (a)"
+                onClick={() => (isEditorOpen.value = !isEditorOpen.value)}
+              >
                 Apply…
               </button>
             )}
             <button
               type="button"
               title="End all faults"
-              onClick={() => dashboard.perform({ action: 'heal', targets: [], all: true })}
+              onClick={() => performOnce(dashboard, { action: 'heal', targets: [], all: true })}
             >
               Heal all
             </button>
@@ -110,10 +116,6 @@ async function save(dashboard: DashboardState): Promise<void> {
   } catch (error) {
     dashboard.notice.value = { text: `The run was not saved: ${(error as Error).message}`, isError: true }
   }
-}
-
-const toggleEditor = (dashboard: DashboardState): void => {
-  dashboard.draft.value = dashboard.draft.value === undefined ? '' : undefined
 }
 
 /**

@@ -2,6 +2,7 @@
 // only Escape applies.
 
 import type { DashboardState } from './dashboard-state.js'
+import { isEditorOpen } from './manifest-draft.js'
 import { viewsOf } from './views/index.js'
 
 interface Shortcut {
@@ -60,7 +61,7 @@ const shortcuts: readonly Shortcut[] = [
     isClusterOnly: true,
     matches: matchesKey('a'),
     press: dashboard => {
-      if (dashboard.source.perform !== undefined) dashboard.draft.value ??= ''
+      if (dashboard.source.perform !== undefined) isEditorOpen.value = true
     }
   },
   {
@@ -69,7 +70,7 @@ const shortcuts: readonly Shortcut[] = [
     matches: matchesKey('Escape'),
     press: dashboard => {
       if (dashboard.isHelpOpen.value) dashboard.isHelpOpen.value = false
-      else if (dashboard.draft.value !== undefined) dashboard.draft.value = undefined
+      else if (isEditorOpen.value) isEditorOpen.value = false
       else if (dashboard.question.value !== undefined) dashboard.question.value = undefined
       else dashboard.selection.value = undefined
     }

@@ -3,6 +3,7 @@
 // After an interruption it reconnects and resumes where it stopped. A hidden tab closes its connection, because
 // browsers allow only a few connections per server and a cluster without viewers records less.
 
+import { signal } from '@preact/signals'
 import type { ActorInspection } from '../../../runtime/actor/index.js'
 import { TraceError } from '../../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
@@ -28,18 +29,28 @@ const interruptedMessage = 'The cluster is not responding. The dashboard will re
 /** The server rejected the request, and a retry would not help. */
 class RequestRejectedError extends Error {}
 
+/** `advanceMs` is the length of the whole advance. */
+interface AdvanceProgress extends AdvanceResult {
+  readonly advanceMs: number
+  readonly isOver: boolean
+  readonly error?: string
+}
+
 export class LiveSource implements DashboardSource {
   readonly kind = 'live'
   readonly view = 'objects'
+  /** This is true from an interruption of the stream until the next records arrive. */
+  readonly isInterrupted = signal(false)
   title = 'a running cluster'
   startedMs: number | undefined
   #cursor = ''
+  /** The running advance that the next call of `advanceClock` follows, instead of starting one. */
+  #foundAdvance: AdvanceProgress | undefined
   readonly #lag = new LagTracker()
   #lagTimer: ReturnType<typeof setInterval> | undefined
   #wasLive = false // Whether the current connection has caught up with the cluster at least once.
   #backfill: Backfill | undefined
   #lastReceivedMs = performance.now()
-  #hasStatus = false
   #isStopped = false
   #abortController = new AbortController()
 
@@ -65,14 +76,23 @@ export class LiveSource implements DashboardSource {
     return JSON.parse(await fetchFromCluster('inspect', { address })).inspection
   }
 
+  /** If an advance is running, as after a reload, this calls `follow`, whose call of `advanceClock` joins it. */
+  async findAdvance(follow: (advanceMs: number) => Promise<void>): Promise<void> {
+    const progress = await fetchProgress('advance').catch(() => undefined)
+    if (progress === undefined || progress.isOver) return
+    this.#foundAdvance = progress
+    await follow(progress.advanceMs)
+    this.#foundAdvance = undefined
+  }
+
   async advanceClock(advanceMs: number, onProgress: (doneMs: number) => boolean): Promise<AdvanceResult> {
-    let text = await fetchFromCluster('advance/start', { advanceMs })
+    let progress = this.#foundAdvance ?? (await fetchProgress('advance/start', { advanceMs }))
     for (;;) {
-      const { doneMs, isOver, error } = JSON.parse(text)
+      const { doneMs, isOver, error } = progress
       if (error !== undefined) throw new Error(error)
       if (isOver) return { doneMs }
       await new Promise(resolve => setTimeout(resolve, advancePollMs))
-      text = await (onProgress(doneMs) ? fetchFromCluster('advance') : fetchFromCluster('advance/stop', {}))
+      progress = await (onProgress(doneMs) ? fetchProgress('advance') : fetchProgress('advance/stop', {}))
     }
   }
 
@@ -82,12 +102,14 @@ export class LiveSource implements DashboardSource {
       try {
         await this.#readStream(listener)
       } catch (error) {
-        if (error instanceof RequestRejectedError || error instanceof TraceError) return listener.ended(error.message)
+        if (error instanceof RequestRejectedError || error instanceof TraceError) {
+          this.isInterrupted.value = true
+          return listener.ended(error.message)
+        }
       }
       if (document.hidden) await waitUntilVisible()
       else {
-        if (performance.now() - this.#lastReceivedMs > interruptionGraceMs)
-          this.#setStatus(listener, interruptedMessage)
+        if (performance.now() - this.#lastReceivedMs > interruptionGraceMs) this.isInterrupted.value = true
         if (this.#lastReceivedMs > lastReceivedMs) retryMs = retryMsFirst
         await new Promise(resolve => setTimeout(resolve, retryMs))
       }
@@ -142,7 +164,7 @@ export class LiveSource implements DashboardSource {
     this.#cursor = mark
     if (isAnew) this.#backfill?.cancel()
     if (isAnew) listener.restarted(sinceUs)
-    this.#setStatus(listener, '')
+    this.isInterrupted.value = false
     for (let at = 0; at < records.length && !this.#isStopped; at += recordsPerChunk) {
       if (at > 0) await yieldToBrowser()
       const chunk = records.slice(at, at + recordsPerChunk)
@@ -177,23 +199,18 @@ export class LiveSource implements DashboardSource {
     listener.lagChanged(displayedMs)
     return displayedMs
   }
-
-  #setStatus(listener: SourceListener, text: string): void {
-    if (this.#hasStatus !== (text !== '')) listener.statusChanged(text)
-    this.#hasStatus = text !== ''
-  }
 }
 
 /** Yields the text of a stream in chunks, and lets the browser handle input between them. */
-async function* streamChunks(query: string, signal: AbortSignal): AsyncGenerator<string> {
-  const response = await fetch(`stream?${query}`, { signal })
+async function* streamChunks(query: string, abortSignal: AbortSignal): AsyncGenerator<string> {
+  const response = await fetch(`stream?${query}`, { signal: abortSignal })
   if (response.status === 401 || response.status === 403)
     throw new RequestRejectedError(rejectionMessage(response.status))
   if (!response.ok || response.body === null) throw new Error(rejectionMessage(response.status))
   for await (const text of response.body.pipeThrough(new TextDecoderStream()) as unknown as AsyncIterable<string>) {
     for (let at = 0; at < text.length; at += chunkLength) {
       if (at > 0) await yieldToBrowser()
-      signal.throwIfAborted()
+      abortSignal.throwIfAborted()
       yield text.slice(at, at + chunkLength)
     }
   }
@@ -206,7 +223,7 @@ async function* streamChunks(query: string, signal: AbortSignal): AsyncGenerator
 export async function fetchFromCluster(route: string, body?: object): Promise<string> {
   const response = await fetch(route, body && { method: 'POST', body: JSON.stringify(body) }).catch(() => {
     throw new Error(
-      body === undefined
+      body === undefined || route === 'object'
         ? interruptedMessage
         : 'The cluster is not responding. The action may or may not have been applied.'
     )
@@ -215,6 +232,9 @@ export async function fetchFromCluster(route: string, body?: object): Promise<st
   if (!response.ok) throw new Error(text || rejectionMessage(response.status))
   return text
 }
+
+const fetchProgress = async (route: string, body?: object): Promise<AdvanceProgress> =>
+  JSON.parse(await fetchFromCluster(route, body))
 
 const rejectionMessage = (status: number): string =>
   status === 401

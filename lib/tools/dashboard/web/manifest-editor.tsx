@@ -4,38 +4,43 @@ import { useState } from 'preact/hooks'
 import { textLengthMax } from '../actions/index.js'
 import type { DashboardState, Notice } from './dashboard-state.js'
 import { examples } from './example-manifests.js'
+import { addExample, isEditorOpen, manifestDraft } from './manifest-draft.js'
+import { performOnce } from './pending-actions.js'
 
 export function Editor({ dashboard }: { readonly dashboard: DashboardState }) {
   const [isBusy, setBusy] = useState(false)
   const [result, setResult] = useState<Notice | undefined>(undefined)
-  const text = dashboard.draft.value ?? ''
+  const text = manifestDraft.value
   const apply = async (): Promise<void> => {
     if (isBusy || text.trim() === '') return
     setBusy(true)
     setResult(undefined)
-    await dashboard.perform({ action: 'apply', text })
+    const notice = await performOnce(dashboard, { action: 'apply', text })
     // Close the editor on a phone, which has no space for both the editor and the applied objects.
-    if (dashboard.notice.value?.isError === false && matchMedia('(width < 640px)').matches) {
-      dashboard.draft.value = undefined
+    if (notice?.isError === false && matchMedia('(width < 640px)').matches) {
+      isEditorOpen.value = false
       return
     }
     // Display the result next to the manifest instead of as a notice.
-    setResult(dashboard.notice.value)
+    setResult(notice)
     dashboard.notice.value = undefined
     setBusy(false)
-  }
-  const write = (draft: string | undefined): void => {
-    dashboard.draft.value = draft
   }
   return (
     <section class="panel editor" aria-label="Objects">
       <header>
         <h2>Apply objects</h2>
-        <button type="button" class="quiet" aria-label="Close" title="Close (Esc)" onClick={() => write(undefined)}>
+        <button
+          type="button"
+          class="quiet"
+          aria-label="Close"
+          title="Close (Esc)"
+          onClick={() => (isEditorOpen.value = false)}
+        >
           ×
         </button>
       </header>
-      <Examples write={write} />
+      <Examples />
       <textarea
         aria-label="YAML or JSON"
         placeholder="YAML or JSON. Separate objects with ---"
@@ -44,7 +49,7 @@ export function Editor({ dashboard }: { readonly dashboard: DashboardState }) {
         maxLength={textLengthMax}
         value={text}
         ref={focusIfEmpty}
-        onInput={event => write(event.currentTarget.value)}
+        onInput={event => (manifestDraft.value = event.currentTarget.value)}
         onKeyDown={event => {
           if (event.key !== 'Enter' || !(event.ctrlKey || event.metaKey)) return
           event.preventDefault()
@@ -74,10 +79,10 @@ function busyReason(dashboard: DashboardState): string {
   return hasApiserver ? '' : 'Waiting for an apiserver to start.'
 }
 
-const Examples = ({ write }: { readonly write: (text: string) => void }) => (
+const Examples = () => (
   <p class="examples">
     {examples.map(({ title, text }) => (
-      <button key={title} type="button" onClick={() => write(text)}>
+      <button key={title} type="button" onClick={() => addExample(text)}>
         {title}
       </button>
     ))}

@@ -19,7 +19,7 @@ t.test('an advance reports its progress, and a second one is rejected while it r
   const advance = new BackgroundAdvance(moveClock)
   advance.start(360_000)
   t.throws(() => advance.start(1000), /already being advanced/)
-  t.strictSame(await finalProgress(advance), { doneMs: 360_000, isOver: true })
+  t.strictSame(await finalProgress(advance), { advanceMs: 360_000, doneMs: 360_000, isOver: true })
 })
 
 t.test('a stopped advance ends early, and the next one runs in full', async t => {

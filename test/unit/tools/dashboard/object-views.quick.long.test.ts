@@ -86,6 +86,7 @@ t.test('the object views work in Chromium', { ...unlessChromium, timeout: 3 * ti
     await page.getByRole('searchbox', { name: 'Search objects' }).fill('configmap gone')
     await page.getByText('0 found').waitFor()
     await page.getByRole('region', { name: 'Deployment web' }).getByRole('button', { name: '3.000 s' }).click()
+    await page.getByRole('button', { name: 'Show matches of all kinds' }).click()
     await page.getByText('1 found').waitFor()
     t.match(await page.getByRole('treeitem').textContent(), /ConfigMap.*gone/)
   })

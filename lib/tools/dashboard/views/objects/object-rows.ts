@@ -66,7 +66,7 @@ const levelOrder: Readonly<Record<HealthLevel, number>> = { bad: 0, waiting: 1, 
 export function buildObjectRows(objects: ObjectIndex, options: ObjectRowOptions): ObjectRow[] {
   const terms = options.search.toLowerCase().split(/\s+/).filter(Boolean)
   const isShown = namespaceFilter(options.namespace)
-  if (terms.length > 0) return searchRows(objects, terms, isShown)
+  if (terms.length > 0) return searchRows(objects, itemsOf(objects, options.grouping).filter(isShown), terms)
   const tree = new RowTree(objects, options.folds)
   if (options.grouping === 'workloads') tree.addItems(objects.workloads().filter(isShown), '', 0)
   else if (options.grouping === 'nodes') tree.addNodes(objects.nodes(isShown), '', 0)
@@ -230,9 +230,22 @@ function containersOf(item: OwnershipNode): Omit<ObjectRow, 'id' | 'depth'>[] {
   })
 }
 
-function searchRows(objects: ObjectIndex, terms: readonly string[], isShown: Filter): ObjectRow[] {
-  const matches = objects.items.filter(item => {
-    if (!isShown(item)) return false
+/** Returns the objects that the tree of a grouping has when all its rows are expanded. */
+function itemsOf(objects: ObjectIndex, grouping: Grouping): readonly OwnershipNode[] {
+  if (grouping === 'kinds') return objects.items
+  if (grouping === 'workloads') return objects.workloads().flatMap(withDependents)
+  const roots = grouping === 'nodes' ? objects.nodes(() => true) : objects.services()
+  return [...new Set(roots.flatMap(withChildren))]
+}
+
+const withDependents = (item: OwnershipNode): OwnershipNode[] => [item, ...item.owned.flatMap(withDependents)]
+const withChildren = ({ item, children }: ObjectTreeNode): OwnershipNode[] => [
+  item,
+  ...children().flatMap(withChildren)
+]
+
+function searchRows(objects: ObjectIndex, items: readonly OwnershipNode[], terms: readonly string[]): ObjectRow[] {
+  const matches = items.filter(item => {
     const text = searchTextOf(item)
     return terms.every(term => text.includes(term))
   })

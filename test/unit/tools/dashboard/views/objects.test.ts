@@ -170,6 +170,16 @@ t.test('objects can be grouped by node or kind, and searched', t => {
   t.end()
 })
 
+t.test('a search finds only the objects of its grouping', async t => {
+  const others = [object('APIService', 'v1.web'), object('Service', 'web')]
+  const objects = objectsOf(node, web, replicaSet, pod('web-1-a'), ...others)
+  const kindsIn = grouping => buildObjectRows(objects, { ...options, grouping, search: 'web' }).map(({ kind }) => kind)
+  t.strictSame(kindsIn('workloads'), ['Deployment', 'Pod', 'ReplicaSet'])
+  t.strictSame(kindsIn('nodes'), ['Pod'])
+  t.strictSame(kindsIn('services'), ['Service'])
+  t.strictSame(kindsIn('kinds'), ['APIService', 'Deployment', 'Pod', 'ReplicaSet', 'Service'])
+})
+
 t.test('objects that own each other are left out of the tree, without an endless loop', t => {
   const a = object('Thing', 'a')
   const b = object('Thing', 'b', { owner: a })

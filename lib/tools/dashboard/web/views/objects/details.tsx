@@ -4,6 +4,7 @@ import { useSignal } from '@preact/signals'
 import { useMemo } from 'preact/hooks'
 import { formatDurationUs, healthOf, worstHealthOf } from '../../../../../observability/history/story/index.js'
 import type { ObjectRecord, TracedObject } from '../../../../../runtime/trace/index.js'
+import { describeObjectKey } from '../../../actions/index.js'
 import {
   agoUs,
   changeHistoryOf,
@@ -11,14 +12,17 @@ import {
   detailFieldsOf,
   isUnredacted,
   type ObjectIndex,
-  toManifest,
   yamlOf
 } from '../../../views/index.js'
 import { ConsoleButtons } from '../../console/consoles.js'
 import type { DashboardState } from '../../dashboard-state.js'
 import { formatDisplayTime } from '../../format-time.js'
 import { LazyFaultForm } from '../../lazy-fault-form.js'
+import { performOnce } from '../../pending-actions.js'
+import { isStatusUnknown } from '../../stopped-cluster.js'
 import { followObject } from '../messages/toolbar.js'
+import { draftOf } from './object-draft.js'
+import { ObjectEditor } from './object-editor.js'
 import { WorkloadActions } from './workload-actions.js'
 
 interface DetailsProps {
@@ -41,24 +45,23 @@ export function ObjectDetails({ dashboard, objects, name, us }: DetailsProps) {
     return (
       <section class="details">
         {close}
-        <h2>{name}</h2>
-        <p class="soft">This object does not exist yet at {formatDisplayTime(us)}.</p>
+        <h2>{describeObjectKey(name)}</h2>
+        <p class="soft">This object does not exist at {formatDisplayTime(us)}.</p>
       </section>
     )
   const { kind, metadata } = object
   const health = healthOf(object)
   const item = objects.get(name)
   const reason = item === undefined ? health.reason : objects.reasonOf(item)
+  const isUnknown = isStatusUnknown(dashboard)
+  const status = isUnknown ? 'status unknown' : [health.text, reason].filter(Boolean).join(': ')
   return (
     <section class="details" aria-label={`${kind} ${metadata.name}`}>
       {close}
       <p class="soft">{[kind, metadata.namespace].filter(Boolean).join(' in ')}</p>
       <h2 title={metadata.name}>{metadata.name}</h2>
-      <p class={deletedUs === undefined ? health.level : 'bad'}>
-        {deletedUs === undefined
-          ? [health.text, reason].filter(Boolean).join(': ')
-          : `deleted at ${formatDisplayTime(deletedUs)}`}
-      </p>
+      {deletedUs !== undefined && <p class="bad">deleted at {formatDisplayTime(deletedUs)}</p>}
+      {deletedUs === undefined && <p class={isUnknown ? 'soft' : health.level}>{status}</p>}
       {deletedUs === undefined && <RootCause dashboard={dashboard} objects={objects} name={name} />}
       <Actions dashboard={dashboard} name={name} object={object} isDeleted={deletedUs !== undefined} />
       <SummaryFields dashboard={dashboard} objects={objects} object={object} />
@@ -110,7 +113,11 @@ interface ActionsProps {
 }
 
 function Actions({ dashboard, name, object, isDeleted }: ActionsProps) {
-  const isEditing = useSignal(false)
+  const draft = draftOf(dashboard, name)
+  const toggleEditor = (): void => {
+    if (draft.isOpen.value) draft.isOpen.value = false
+    else void draft.open(isDeleted ? object : undefined)
+  }
   const mayAct = dashboard.source.perform !== undefined
   return (
     <>
@@ -142,19 +149,13 @@ function Actions({ dashboard, name, object, isDeleted }: ActionsProps) {
             Why this node?
           </button>
         )}
-        {mayAct && isUnredacted(object) && (
-          <button
-            type="button"
-            aria-expanded={isEditing.value}
-            onClick={() => {
-              isEditing.value = !isEditing.value
-            }}
-          >
+        {mayAct && (!isDeleted || isUnredacted(object)) && (
+          <button type="button" aria-expanded={draft.isOpen.value} onClick={toggleEditor}>
             {isDeleted ? 'Recreate' : 'Edit'}
           </button>
         )}
         {mayAct && !isDeleted && (
-          <DeleteButton remove={() => void dashboard.perform({ action: 'remove', key: name })} />
+          <DeleteButton remove={() => void performOnce(dashboard, { action: 'remove', key: name })} />
         )}
       </div>
       {object.kind === 'Pod' && !isDeleted && <ConsoleButtons dashboard={dashboard} name={name} />}
@@ -165,15 +166,7 @@ function Actions({ dashboard, name, object, isDeleted }: ActionsProps) {
           target={`pod/${object.metadata.namespace}/${object.metadata.name}`}
         />
       )}
-      {isEditing.value && (
-        <ObjectEditor
-          object={object}
-          apply={text => void dashboard.perform({ action: 'apply', text })}
-          close={() => {
-            isEditing.value = false
-          }}
-        />
-      )}
+      {draft.isOpen.value && <ObjectEditor draft={draft} title={`${object.kind} ${object.metadata.name}`} />}
     </>
   )
 }
@@ -195,45 +188,6 @@ function DeleteButton({ remove }: { readonly remove: () => void }) {
     >
       {isConfirming.value ? 'Yes, delete it' : 'Delete'}
     </button>
-  )
-}
-
-interface ObjectEditorProps {
-  readonly object: TracedObject
-  readonly apply: (text: string) => void
-  readonly close: () => void
-}
-
-function ObjectEditor({ object, apply, close }: ObjectEditorProps) {
-  const text = useSignal(yamlOf(toManifest(object)))
-  const submit = (): void => {
-    apply(text.value)
-    close()
-  }
-  return (
-    <form
-      class="draft"
-      onSubmit={event => {
-        event.preventDefault()
-        submit()
-      }}
-    >
-      <textarea
-        aria-label={`${object.kind} ${object.metadata.name} as YAML`}
-        rows={16}
-        spellcheck={false}
-        value={text.value}
-        onInput={event => {
-          text.value = event.currentTarget.value
-        }}
-        onKeyDown={event => {
-          event.stopPropagation()
-          if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) submit()
-          if (event.key === 'Escape') close()
-        }}
-      />
-      <button type="submit">Apply</button>
-    </form>
   )
 }
 

@@ -16,7 +16,9 @@ import {
 import type { DashboardState } from '../../dashboard-state.js'
 import { examples } from '../../example-manifests.js'
 import { formatDisplayTime } from '../../format-time.js'
+import { addExample } from '../../manifest-draft.js'
 import { useProblems } from '../../problems.js'
+import { isStatusUnknown } from '../../stopped-cluster.js'
 import { useThrottled } from '../../throttled-signal.js'
 import { VirtualList } from '../../virtual-list.js'
 import type { View } from '../view.js'
@@ -69,6 +71,7 @@ function ObjectsView({ dashboard }: { readonly dashboard: DashboardState }) {
     [objects, options.grouping, options.folds, options.search, options.namespace]
   )
   const chosen = dashboard.selection.value?.what === 'object' ? dashboard.selection.value.name : undefined
+  const summary = isStatusUnknown(dashboard) ? 'The statuses are unknown.' : summarizeHealth(objects, problems.value)
   const setGrouping = (by: Grouping): void => {
     grouping.value = by
     // Close the details, which cover the tree on a phone.
@@ -93,16 +96,16 @@ function ObjectsView({ dashboard }: { readonly dashboard: DashboardState }) {
             value={search.value}
             onInput={event => (search.value = event.currentTarget.value)}
           />
-          <output>
-            {search.value.trim() === '' ? summarizeHealth(objects, problems.value) : `${rows.length} found`}
-          </output>
+          <output>{search.value.trim() === '' ? summary : `${rows.length} found`}</output>
         </div>
         <Tree
           dashboard={dashboard}
           rows={rows}
           us={us}
           chosen={chosen}
-          empty={<EmptyState dashboard={dashboard} us={us} objects={objects} options={options} />}
+          empty={
+            <EmptyState dashboard={dashboard} us={us} objects={objects} options={options} setGrouping={setGrouping} />
+          }
           fold={(id, isOpen) => {
             folds.value = new Map(folds.value).set(id, isOpen)
           }}
@@ -136,11 +139,13 @@ interface EmptyProps {
   readonly us: number
   readonly objects: ObjectIndex
   readonly options: ObjectRowOptions
+  readonly setGrouping: (grouping: Grouping) => void
 }
 
-function EmptyState({ dashboard, us, objects, options }: EmptyProps) {
+function EmptyState({ dashboard, us, objects, options, setGrouping }: EmptyProps) {
   const isSearch = options.search.trim() !== ''
   const hasMatchesElsewhere = buildObjectRows(objects, { ...options, namespace: namespaceScopes.all }).length > 0
+  const hasMatchesOfOtherKinds = isSearch && buildObjectRows(objects, { ...options, grouping: 'kinds' }).length > 0
   const isNamed = options.namespace !== namespaceScopes.own && options.namespace !== namespaceScopes.all
   const isNow = dashboard.playheadUs.value === undefined && dashboard.source.perform !== undefined && !objects.isEmpty
   const showsGettingStarted = isNow && !isSearch && !isNamed && options.grouping === 'workloads'
@@ -152,7 +157,7 @@ function EmptyState({ dashboard, us, objects, options }: EmptyProps) {
     <>
       {showsGettingStarted ? <h2>You have not deployed anything yet</h2> : <p class="soft">{text}</p>}
       {showsGettingStarted && (
-        <button type="button" class="main" onClick={() => (dashboard.draft.value = examples[0]?.text)}>
+        <button type="button" class="main" onClick={() => addExample(examples[0]?.text ?? '')}>
           Start with an example…
         </button>
       )}
@@ -160,6 +165,11 @@ function EmptyState({ dashboard, us, objects, options }: EmptyProps) {
         <p class="soft">
           Or in a terminal: <code>kabuki kubectl create deployment web --image=nginx</code>
         </p>
+      )}
+      {hasMatchesOfOtherKinds && (
+        <button type="button" class="link" onClick={() => setGrouping('kinds')}>
+          Show matches of all kinds
+        </button>
       )}
       {hasMatchesElsewhere && (
         <button type="button" class="link" onClick={() => (namespace.value = namespaceScopes.all)}>
@@ -197,6 +207,7 @@ function Tree({ dashboard, rows, us, chosen, empty, fold }: TreeProps) {
   const [focusedId, setFocusedId] = useState('')
   const box = useRef<HTMLDivElement>(null)
   const isTall = useNarrow(box)
+  const isUnknown = isStatusUnknown(dashboard)
   const current = rows.findIndex(({ id }) => id === focusedId)
   const choose = ({ id, key }: ObjectRow): void => {
     setFocusedId(id)
@@ -227,6 +238,7 @@ function Tree({ dashboard, rows, us, chosen, empty, fold }: TreeProps) {
             row={row}
             index={index}
             isFocused={index === current}
+            isUnknown={isUnknown}
             isChosen={row.key !== '' && row.key === chosen}
             isNew={us - row.atUs < recentChangeUs && row.atUs > 0}
             choose={() => choose(row)}
@@ -282,16 +294,26 @@ interface LineProps {
   readonly isFocused: boolean
   readonly isChosen: boolean
   readonly isNew: boolean
+  readonly isUnknown: boolean
   readonly choose: () => void
   readonly fold: () => void
 }
 
 /** Each health level has its own symbol, so that it is not conveyed by colour alone. */
-export const healthIcons = { bad: '✕', waiting: '○', good: '●', over: '–' } as const
-export const healthLabels = { bad: 'unhealthy', waiting: 'in progress', good: 'healthy', over: 'finished' } as const
+const healthIcons = { bad: '✕', waiting: '○', good: '●', over: '–', unknown: '?' } as const
+const healthLabels = {
+  bad: 'unhealthy',
+  waiting: 'in progress',
+  good: 'healthy',
+  over: 'finished',
+  unknown: 'unknown'
+} as const
 
-function Line({ row, index, isFocused, isChosen, isNew, choose, fold }: LineProps) {
-  const { depth, kind, name, namespace, level, text, reason, childCount, isOpen } = row
+const unknownStatus = { level: 'unknown', text: 'status unknown', reason: '' } as const
+
+function Line({ row, index, isFocused, isChosen, isNew, isUnknown, choose, fold }: LineProps) {
+  const { depth, kind, name, namespace, childCount, isOpen } = row
+  const { level, text, reason } = isUnknown && row.key !== '' ? unknownStatus : row
   const classes = ['object-line', level, isFocused && 'at', isChosen && 'chosen', isNew && 'new']
     .filter(Boolean)
     .join(' ')

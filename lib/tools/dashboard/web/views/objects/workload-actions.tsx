@@ -4,6 +4,7 @@ import { useEffect, useState } from 'preact/hooks'
 import type { TracedObject } from '../../../../../runtime/trace/index.js'
 import { replicasMax, restartableKinds, scalableKinds } from '../../../actions/index.js'
 import type { DashboardState } from '../../dashboard-state.js'
+import { performOnce } from '../../pending-actions.js'
 
 interface WorkloadProps {
   readonly dashboard: DashboardState
@@ -24,7 +25,7 @@ export function WorkloadActions({ dashboard, name: key, object }: WorkloadProps)
   )?.find(({ controller }) => controller)
   const scale = (event: SubmitEvent): void => {
     event.preventDefault()
-    void dashboard.perform({ action: 'scale', key, replicas: Number(typed ?? replicas) })
+    void performOnce(dashboard, { action: 'scale', key, replicas: Number(typed ?? replicas) })
   }
   return (
     <>
@@ -49,7 +50,7 @@ export function WorkloadActions({ dashboard, name: key, object }: WorkloadProps)
           <button
             type="button"
             title="Replace its pods with a rollout"
-            onClick={() => dashboard.perform({ action: 'restart', key })}
+            onClick={() => performOnce(dashboard, { action: 'restart', key })}
           >
             Restart
           </button>
