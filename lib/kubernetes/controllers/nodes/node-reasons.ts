@@ -78,7 +78,7 @@ export function holdOfTaint({ failed, nodeCount, perSecond, isSuspended }: ZoneH
   return { text: `taints one failed node every ${Math.round(1 / perSecond)} s, and {} is waiting for its turn`, causes }
 }
 
-export function attributeEviction(pod: Pod, node: Node, taints: readonly Taint[]): Attribution {
+function attributeEviction(pod: Pod, node: Node, taints: readonly Taint[]): Attribution {
   const untolerated = taints.find(
     taint => pod.spec.tolerations?.some(toleration => tolerates(toleration, taint)) !== true
   )
@@ -89,21 +89,53 @@ export function attributeEviction(pod: Pod, node: Node, taints: readonly Taint[]
   return { author: taintEvictionAuthor, reason, causes: [lastChangeOf(node, 'NoExecute')] }
 }
 
-/** `atMs` is undefined if the pod may stay. */
+/** The time of an eviction, and the toleration that set it. */
+export interface EvictionDeadline {
+  readonly atMs: number
+  readonly taint: Taint
+  readonly toleratedMs: number
+  readonly why: Attribution
+}
+
+/** Returns the taint that the pod tolerates for the shortest time. */
+function findDecidingTaint(pod: Pod, taints: readonly Taint[]): Taint | undefined {
+  const toleratedMs = tolerationTimeMs(pod, taints)
+  return taints.find(taint => tolerationTimeMs(pod, [taint]) === toleratedMs)
+}
+
+/** `taints` must have one that the pod does not tolerate for ever. */
+export const deadlineOf = (pod: Pod, node: Node, taints: readonly Taint[], atMs: number): EvictionDeadline => ({
+  atMs,
+  taint: findDecidingTaint(pod, taints) as Taint,
+  toleratedMs: tolerationTimeMs(pod, taints),
+  why: attributeEviction(pod, node, taints)
+})
+
+/** `deadline` is undefined if the pod may stay. It can be older than the taints and the tolerations. */
 export function holdOfEviction(
   pod: Pod,
   node: Node,
   taints: readonly Taint[],
-  atMs: number | undefined
+  deadline: EvictionDeadline | undefined
 ): Hold | undefined {
-  const toleratedMs = tolerationTimeMs(pod, taints)
-  const deciding = taints.find(taint => tolerationTimeMs(pod, [taint]) === toleratedMs)
-  if (deciding === undefined) return undefined
-  const text =
-    atMs === undefined
-      ? `does not evict {}, because it tolerates ${deciding.key} without a time limit`
-      : `evicts {} at ${formatTime(atMs).slice(11, 19)}, when its toleration of ${deciding.key} expires`
-  return { author: taintEvictionAuthor, text, causes: [lastChangeOf(node, 'NoExecute')] }
+  if (taints.length === 0) return undefined
+  const author = taintEvictionAuthor
+  if (deadline === undefined) {
+    const keys = taints.map(({ key }) => key).join(' and ')
+    const text = `does not evict {}, because it tolerates ${keys} without a time limit`
+    return { author, text, causes: [lastChangeOf(node, 'NoExecute')] }
+  }
+  const text = `evicts {} at ${formatTime(deadline.atMs).slice(11, 19)}, ${describeDeadline(pod, taints, deadline)}`
+  return { author, text, causes: deadline.why.causes }
+}
+
+function describeDeadline(pod: Pod, taints: readonly Taint[], { taint, toleratedMs }: EvictionDeadline): string {
+  const former = `when its former toleration of ${taint.key} (${toleratedMs / 1000} s) expires. A scheduled eviction keeps its time`
+  if (!taints.some(other => isSameTaint(other, taint))) return `${former}, although that taint is gone`
+  if (tolerationTimeMs(pod, [taint]) !== toleratedMs) return `${former}, although that toleration has changed`
+  const expiry = `when its toleration of ${taint.key} expires`
+  const shorter = taints.find(other => tolerationTimeMs(pod, [other]) < toleratedMs)
+  return shorter === undefined ? expiry : `${expiry}. Its shorter toleration of ${shorter.key} does not move that time`
 }
 
 export const holdOfFailedEviction = ({ message, causes }: Failure): Hold => ({

@@ -5,7 +5,7 @@
 // pod appears, or when its tolerations or its node's NoExecute taints change. So an eviction that fails is not repeated
 // until then.
 
-import { type Attribution, type Flow, sleep } from '../../../runtime/actor/index.js'
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type ApiClient, type EventRecorder, type Informer, resources, type WorkQueue } from '../../client/index.js'
 import type { Node, Pod, Taint } from '../../kinds/index.js'
 import { isBeingDeleted, objectKey, semanticEqual } from '../../object/index.js'
@@ -13,12 +13,16 @@ import type { ControllerScope, ReconcileResult } from '../controller-framework.j
 import { markDisruptionTarget } from '../pods/disruption-target-condition.js'
 import type { Failure } from '../reasons.js'
 import { planEviction } from './eviction-plan.js'
-import { attributeEviction, holdOfEviction, holdOfFailedEviction, taintEvictionAuthor } from './node-reasons.js'
+import {
+  deadlineOf,
+  type EvictionDeadline,
+  holdOfEviction,
+  holdOfFailedEviction,
+  taintEvictionAuthor
+} from './node-reasons.js'
 
-interface PendingEviction {
+interface PendingEviction extends EvictionDeadline {
   readonly metadata: Pod['metadata']
-  readonly atMs: number
-  readonly why: Attribution
 }
 
 const attemptsMax = 5 // This and the pause between attempts are upstream's.
@@ -106,11 +110,11 @@ export class TaintEvictionController {
     const scheduledMs = this.#pendingEvictions.get(key)?.atMs
     const taints = noExecuteTaintsOf(node)
     const atMs = planEviction(pod, taints, scheduledMs, this.#scope.ctx.clusterMs)
-    this.#scope.holds.set(pod, isBeingDeleted(pod) ? undefined : holdOfEviction(pod, node, taints, atMs))
-    if (atMs === scheduledMs) return
-    this.#cancel(key)
-    if (atMs !== undefined)
-      this.#pendingEvictions.set(key, { metadata: pod.metadata, atMs, why: attributeEviction(pod, node, taints) })
+    if (atMs !== scheduledMs) this.#cancel(key)
+    if (atMs !== scheduledMs && atMs !== undefined)
+      this.#pendingEvictions.set(key, { metadata: pod.metadata, ...deadlineOf(pod, node, taints, atMs) })
+    const hold = holdOfEviction(pod, node, taints, this.#pendingEvictions.get(key))
+    this.#scope.holds.set(pod, isBeingDeleted(pod) ? undefined : hold)
   }
 
   #cancel(key: string): void {

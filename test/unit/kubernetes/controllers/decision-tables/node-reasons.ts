@@ -6,6 +6,7 @@ import { explainEviction } from '../../../../../lib/kubernetes/controllers/dra/t
 import {
   attributeTaints,
   attributeUnreachable,
+  deadlineOf,
   holdOfEviction
 } from '../../../../../lib/kubernetes/controllers/nodes/node-reasons.js'
 import { attributeNodeStatus } from '../../../../../lib/kubernetes/kubelet/node/status-reasons.js'
@@ -40,8 +41,10 @@ t.test('a pending eviction names the taint whose toleration expires first', asyn
     { key: 'brief', operator: 'Exists', tolerationSeconds: 60 }
   ]
   const tolerant = { ...pod('p'), spec: { containers: [], tolerations } }
+  const taints = [noExecute('forever'), noExecute('brief')]
+  const deadline = deadlineOf(tolerant, node({}), taints, nowMs + 60_000)
   t.equal(
-    holdOfEviction(tolerant, node({}), [noExecute('forever'), noExecute('brief')], nowMs + 60_000)?.text,
+    holdOfEviction(tolerant, node({}), taints, deadline)?.text,
     'evicts {} at 00:01:00, when its toleration of brief expires'
   )
 })
