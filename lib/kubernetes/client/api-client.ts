@@ -18,6 +18,7 @@ import {
 import { ApiConnection, type ApiConnectionOptions, type ConnectionTiming, type OpenedWatch } from './api-connection.js'
 import type { ApiRequest, ApiResponse, MetadataOnlyMode } from './api-protocol.js'
 import { RateLimiter, type ThrottlingObserver } from './rate-limiter.js'
+import type { RequestFailures, Subject } from './request-failures.js'
 import { formatQuery, type ObjectName, type Query, type Resource, resourcePath, resources } from './resource.js'
 import { type ApiResult, failed, isStatus, ok, statusError } from './result.js'
 import { noRateLimit, type RateLimit } from './token-bucket.js'
@@ -61,6 +62,8 @@ export interface ApiClientOptions extends ApiConnectionOptions, SharedInformerOp
   /** Without a rate, requests are not limited. Watches never are, as in client-go. */
   readonly timing?: Partial<ClientTiming> | undefined
   readonly throttling?: ThrottlingObserver | undefined
+  /** Learns the outcome of each request about an object. */
+  readonly failures?: RequestFailures
   /** Records the outcome of `create`, `update`, `patch` and `delete` calls that succeed or find the object missing. */
   readonly writes?: WriteTracker
 }
@@ -133,9 +136,6 @@ const serializeBody = (body: unknown, contentType: string | undefined): string =
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
-/** The object that a request is about. */
-type Subject = readonly [Resource, ObjectName]
-
 export class ApiClient {
   readonly #ctx: ClientContext
   readonly #options: ApiClientOptions
@@ -156,6 +156,10 @@ export class ApiClient {
   withOwnRateLimit(limit: RateLimit = this.timing): ApiClient {
     const timing = { ...this.timing, qps: limit.qps, burst: limit.burst }
     return new ApiClient(this.#ctx, { ...this.#options, timing }, this.connection)
+  }
+
+  get failures(): RequestFailures | undefined {
+    return this.#options.failures
   }
 
   get informerOptions(): SharedInformerOptions {
@@ -299,7 +303,10 @@ export class ApiClient {
     const delayMs = this.rateLimiter.reserve()
     if (delayMs > 0) yield* this.rateLimiter.wait(delayMs, subject && this.#objectOf(subject))
     const decode = (response: ApiResponse) => decodeResponse(response, options) as ApiResult<V>
-    return yield* this.connection.request(request, options.timeoutMs ?? this.#options.timeoutMs, decode)
+    const result = yield* this.connection.request(request, options.timeoutMs ?? this.#options.timeoutMs, decode)
+    if (subject !== undefined && this.#ctx.keepsHistory)
+      this.failures?.record({ method, subresource: options.subresource, subject }, result)
+    return result
   }
 
   /** The caller decides whether to retry, and from which revision. */

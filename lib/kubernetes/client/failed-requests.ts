@@ -28,6 +28,10 @@ export function causesOfFailure({ code }: ApiError, { path, servers, forMs, caus
   return [{ type: 'request', servers, forMs, resource, ...(hasResponded && { hasResponded }) }]
 }
 
+/** Drops the generated name from a rejection, so that every attempt gives the same text. */
+export const withoutRejectedName = (message: string): string =>
+  message.replace(/^\S+ "[^"]*" is (?:forbidden|invalid): /, '')
+
 /** Returns a clause that can follow "because". */
 export function describeFailure({ code, message, causes = [] }: ApiError): string {
   if (code !== 0) return `the API server responded with ${code}: ${message.slice(0, messageLengthMax)}`

@@ -18,6 +18,43 @@ export interface Hold {
   readonly waitsFor?: readonly ApiObject[] | undefined
 }
 
+export interface FailedRequest {
+  /** The words between "cannot" and the object, such as `update the status of`. */
+  readonly action: string
+  readonly detail: string
+  readonly causes: readonly Cause[] | undefined
+}
+
+type HoldContent = Pick<HoldEntry, 'text' | 'causes' | 'author' | 'waitsFor'>
+
+/** What the component has stated about an object, and what its client has observed. */
+interface Reasons {
+  readonly uid?: string | undefined
+  readonly stated?: HoldContent | undefined
+  readonly failure?: (FailedRequest & { readonly objectName: string }) | undefined
+}
+
+interface Published {
+  /** An entry is recorded only if this differs from that of the last one. */
+  readonly summary: string
+  readonly entry: HoldEntry
+  reasons: Reasons
+}
+
+/** Names an object in a sentence, as in `ReplicaSet web` or `pod web-0`. */
+export const nameInSentence = ({ kind, metadata }: Pick<ApiObject, 'kind' | 'metadata'>): string =>
+  `${kind === 'Pod' ? 'pod' : kind} ${metadata.name}`
+
+function combineReasons({ stated, failure }: Reasons): HoldContent | undefined {
+  if (failure === undefined) return stated
+  const { action, objectName, detail, causes = [] } = failure
+  if (stated === undefined) return { text: `cannot ${action} {}: ${detail}`, causes }
+  // The component has reported the same failure in its own words.
+  if (stated.text.includes(detail)) return { ...stated, causes: stated.causes ?? causes }
+  const text = `${stated.text.replace(/\.$/, '')}. It also cannot ${action} ${objectName}: ${detail}`
+  return { ...stated, text, causes: [...(stated.causes ?? []), ...causes] }
+}
+
 /** Beyond this number, the oldest hold is withdrawn. */
 const holdsMax = 20_000
 const textLengthMax = 1_024
@@ -30,8 +67,7 @@ export class Holds {
   readonly #ctx: ClientContext
   readonly #holder: string
   readonly #line: Pick<HoldEntry, 'line'>
-  /** For each held object, what was published, and a summary to compare it by. */
-  readonly #published = new Map<string, { readonly summary: string; readonly entry: HoldEntry }>()
+  readonly #published = new Map<string, Published>()
 
   /**
    * The holds of an earlier instance with the same `holder` end. Replicas of a component must use the same name. The
@@ -54,22 +90,43 @@ export class Holds {
   set(object: ApiObject, hold: Hold | undefined): void {
     if (!this.#ctx.keepsHistory || (hold === undefined && this.#published.size === 0)) return
     const name = historyNameOf(object)
+    const stated = hold && { ...hold, waitsFor: hold.waitsFor?.slice(0, waitsForMax).map(historyNameOf) }
+    this.#publish(name, { uid: object.metadata.uid, stated, failure: this.#published.get(name)?.reasons.failure })
+  }
+
+  /** Adds a failed request to the hold on an object, in place of an earlier one. */
+  setFailure(object: ApiObject, failure: FailedRequest): void {
+    const name = historyNameOf(object)
+    const objectName = nameInSentence(object)
+    this.#publish(name, { ...this.#published.get(name)?.reasons, failure: { ...failure, objectName } })
+  }
+
+  endFailure(name: string): void {
+    this.#publish(name, { ...this.#published.get(name)?.reasons, failure: undefined })
+  }
+
+  #publish(name: string, reasons: Reasons): void {
+    const hold = combineReasons(reasons)
     if (hold === undefined) return this.#release(name)
+    const { author, causes, waitsFor } = hold
     const text = hold.text.slice(0, textLengthMax)
-    const waitsFor = hold.waitsFor?.slice(0, waitsForMax).map(historyNameOf)
-    const summary = `${object.metadata.uid} ${text} ${waitsFor} ${hold.causes?.map(faultIdOf).join('') ?? ''}`
-    if (this.#published.get(name)?.summary === summary) return
+    const summary = `${reasons.uid} ${text} ${waitsFor} ${causes?.map(faultIdOf).join('') ?? ''}`
+    const published = this.#published.get(name)
+    if (published?.summary === summary) {
+      published.reasons = reasons
+      return
+    }
     const entry: HoldEntry = {
       type: 'hold',
       holder: this.#holder,
       object: name,
       text,
-      author: hold.author,
-      causes: hold.causes,
+      author,
+      causes,
       waitsFor,
       ...this.#line
     }
-    this.#published.set(name, { summary, entry })
+    this.#published.set(name, { summary, entry, reasons })
     this.#ctx.record(entry)
     if (this.#published.size > holdsMax) this.#release(this.#published.keys().next().value as string)
   }

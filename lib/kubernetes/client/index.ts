@@ -8,8 +8,8 @@ export { BackOff } from './back-off.js'
 export { EventRecorder } from './event-recorder.js'
 export { EventSeriesRecorder } from './event-series-recorder.js'
 export { referenceOf } from './events.js'
-export { describeFailure } from './failed-requests.js'
-export { type Hold, Holds } from './holds.js'
+export { describeFailure, withoutRejectedName } from './failed-requests.js'
+export { type Hold, Holds, nameInSentence } from './holds.js'
 export { Informer, type InformerOptions } from './informer.js'
 export { indexers, type Lister } from './informer-cache.js'
 export {
@@ -27,6 +27,7 @@ export {
 export { type CandidateProtocol, type ElectionTiming, LeaderElector } from './leader-elector.js'
 export { forEachPage } from './pager.js'
 export type { ThrottlingObserver } from './rate-limiter.js'
+export { RequestFailures } from './request-failures.js'
 export {
   formatQuery,
   groupResource,

@@ -458,6 +458,7 @@ export class Informer<T extends ApiObject> {
     else this.#store.delete(key)
     if (old === undefined && !shouldCache) return
     this.#attributeTo(object)
+    this.#client.failures?.end(object)
     // A different UID means that the object was deleted and recreated, even though a relist does not show the deletion.
     if (old !== undefined && old.metadata.uid !== object.metadata.uid) {
       for (const handler of this.#handlers) handler.delete?.(old, false)
@@ -470,6 +471,7 @@ export class Informer<T extends ApiObject> {
     const old = this.#store.delete(key)
     const deletedObject = old === undefined && this.#options.gcRelevantOnly !== true ? undefined : (finalState ?? old)
     if (deletedObject === undefined) return
+    this.#client.failures?.end(deletedObject)
     if (finalState === undefined) this.#ctx.attribution = { causes: [deletionOf(deletedObject)] }
     else this.#attributeTo(finalState)
     for (const handler of this.#handlers) handler.delete?.(deletedObject, finalState !== undefined)

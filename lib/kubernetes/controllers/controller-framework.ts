@@ -9,7 +9,7 @@
 // from one key to the next.
 //
 // Each write carries the changes that queued its key. A decision that rests on one of them says so with `because`, and
-// a controller that waits says why in `holds`.
+// a controller that waits says why in `holds`. Its client adds the requests that fail.
 //
 // If a controller is blocked, the reason is published as its `problem` fact.
 
@@ -39,6 +39,7 @@ import {
   noRateLimit,
   type QueueOptions,
   type RateLimit,
+  RequestFailures,
   type Resource,
   WorkQueue,
   WriteTracker
@@ -177,6 +178,7 @@ export class ControllerScope {
   /** Upstream's controllers share their informers, whose requests count toward no controller's limit. */
   readonly #informerClient: ApiClient
   readonly #throttledWork: ThrottledWork
+  readonly #failures: RequestFailures
   readonly #writes: WriteTracker
   readonly #problems = new ProblemTracker()
   #publishedProblem = { text: '', dueMs: Number.POSITIVE_INFINITY }
@@ -197,6 +199,7 @@ export class ControllerScope {
     this.gates = gatesOf(options.gates)
     const holder = ctx.self.slice(ctx.self.indexOf('/') + 1)
     this.holds = new Holds(ctx, holder)
+    this.#failures = new RequestFailures(this.holds)
     this.#throttledWork = new ThrottledWork(ctx, holder)
     this.joins = new ParallelFlows(ctx, reply)
     this.#writes = new WriteTracker(ctx)
@@ -208,6 +211,7 @@ export class ControllerScope {
       writes: this.#writes,
       timing: { ...options.client, qps: options.kubeApiQps, burst: options.kubeApiBurst },
       throttling: this.#throttledWork,
+      failures: this.#failures,
       spend: cpuOwner && (workMs => ask(cpuOwner, spendTimeoutMs, 'spend', { workMs }))
     })
     this.#informerClient = this.client.withOwnRateLimit(noRateLimit)
@@ -370,6 +374,7 @@ export class ControllerScope {
 
   *#work(loop: Loop, first: string): Flow<void> {
     for (let key: string | undefined = first; key !== undefined; key = this.#take(loop)) {
+      const failuresBefore = this.#failures.sequence
       let outcome: ReconcileResult
       try {
         outcome = yield* loop.reconcile(key)
@@ -382,6 +387,8 @@ export class ControllerScope {
       loop.awaitingWrites.push({ key, writeSequence: this.#writes.lastSequence })
       this.#problems.record(key, typeof outcome === 'string' ? undefined : outcome.blockedBy, this.ctx.nowMs)
       this.#throttledWork.release(loop.queue, key)
+      const reconciled = outcome === 'done' && !this.#failures.isEmpty ? loop.objectOf?.(key) : undefined
+      if (reconciled !== undefined) this.#failures.end(reconciled, failuresBefore)
       if (outcome === 'done' || loop.queue.requeues(key) === loop.retriesMax) loop.queue.forget(key)
       else loop.queue.addRateLimited(key, 'monotonic')
     }

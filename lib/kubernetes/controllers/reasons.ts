@@ -1,15 +1,11 @@
 // Helpers for the reasons and holds that controllers give to `kabuki why`.
 
 import type { Attribution } from '../../runtime/actor/index.js'
-import type { ApiError, Hold, Resource } from '../client/index.js'
+import { type ApiError, type Hold, type Resource, withoutRejectedName } from '../client/index.js'
 import { type ApiObject, apiVersionOf, type ObjectMeta } from '../object/index.js'
 
 /** The reason for a decision, and its causes. If the causes are not known, those of the queued key remain. */
 export type Why = Partial<Attribution>
-
-/** Names an object in a sentence, as in `ReplicaSet web` or `pod web-0`. */
-export const nameInSentence = ({ kind, metadata }: Pick<ApiObject, 'kind' | 'metadata'>): string =>
-  `${kind === 'Pod' ? 'pod' : kind} ${metadata.name}`
 
 /** Stands for an object that is known only by its metadata, such as an item of a list or the target of a reference. */
 export const objectOf = (resource: Resource, metadata: Pick<ObjectMeta, 'namespace' | 'name' | 'uid'>): ApiObject => ({
@@ -17,10 +13,6 @@ export const objectOf = (resource: Resource, metadata: Pick<ObjectMeta, 'namespa
   kind: resource.kind,
   metadata
 })
-
-/** Drops the generated name from a rejection, so that every attempt gives the same text. */
-export const withoutRejectedName = (message: string): string =>
-  message.replace(/^\S+ "[^"]*" is (?:forbidden|invalid): /, '')
 
 /** What a reason needs to know about a failure. An `ApiError` has both fields. */
 export type Failure = Pick<ApiError, 'message' | 'causes'>

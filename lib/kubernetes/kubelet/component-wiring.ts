@@ -9,7 +9,16 @@ import { localGrpcPort } from '../../io/local-grpc/index.js'
 import { socketsPort } from '../../io/sockets/index.js'
 import { textFilesPort } from '../../io/text-files/index.js'
 import type { Context, Flow } from '../../runtime/actor/index.js'
-import { ApiClient, EventRecorder, Holds, Informer, type NodeUsage, noRateLimit, resources } from '../client/index.js'
+import {
+  ApiClient,
+  EventRecorder,
+  Holds,
+  Informer,
+  type NodeUsage,
+  noRateLimit,
+  RequestFailures,
+  resources
+} from '../client/index.js'
 import { gatesOf, versionOf } from '../feature-gates/index.js'
 import type { Pod } from '../kinds/index.js'
 import { PullQueue } from './containers/pull-queue.js'
@@ -96,11 +105,13 @@ export function assembleKubelet(
   })
   const startsFromCache = !gatesOf(options.gates).has('WatchListClient')
   const timing = { ...apiRateLimit, ...options.clientTiming }
+  const holds = new Holds(ctx, ctx.self)
   const client = new ApiClient(ctx, {
     apiservers: options.apiservers,
     fieldManager: 'kubelet',
     startsFromCache,
     timing,
+    failures: new RequestFailures(holds),
     throttling: { requests: new Holds(ctx, ctx.self, 'requests') }
   })
 
@@ -123,7 +134,7 @@ export function assembleKubelet(
     onRelisted: (actors, askedAtMs) => runtimeMonitor.handleRelist(actors, askedAtMs),
     onRecovered: () => workers.syncAll()
   })
-  const podHost = { ...createPodDependencies(ctx, client, options, runtimeHealth), ...plugins, runtimes, facts }
+  const podHost = { ...createPodDependencies(ctx, client, options, runtimeHealth), ...plugins, runtimes, facts, holds }
   const { recorder, nodeCache } = podHost
   const pressure = new NodePressure()
   const workers: PodWorkers = new PodWorkers(ctx, podHost, pressure, delayMs => ctx.timer('pods', 'cluster', delayMs))
@@ -216,7 +227,6 @@ function createPodDependencies(
     ctx,
     client,
     recorder: new EventRecorder(ctx, client.withOwnRateLimit(), { component: 'kubelet', host: options.node }),
-    holds: new Holds(ctx, ctx.self),
     statuses: new StatusQueue(ctx, client),
     sockets: ctx.port(socketsPort),
     health: ctx.port(grpcHealthPort),

@@ -3,9 +3,9 @@
 
 import type { Attribution } from '../../../runtime/actor/index.js'
 import { formatCount } from '../../../runtime/std/index.js'
-import { type Hold, lastChangeOf } from '../../client/index.js'
+import { type Hold, lastChangeOf, nameInSentence } from '../../client/index.js'
 import type { HorizontalPodAutoscaler, MetricSpec, MetricStatus, Scale } from '../../kinds/index.js'
-import { type Failure, nameInSentence } from '../reasons.js'
+import type { Failure } from '../reasons.js'
 
 /** What one sync made of the metric that asked for the most replicas. */
 export interface Recommendation {

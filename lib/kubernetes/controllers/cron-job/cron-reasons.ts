@@ -1,10 +1,10 @@
 // Says why a CronJob creates or deletes a Job, and what keeps it from starting one.
 
 import { formatCount } from '../../../runtime/std/index.js'
-import { type Hold, lastChangeOf, resources } from '../../client/index.js'
+import { type Hold, lastChangeOf, nameInSentence, resources, withoutRejectedName } from '../../client/index.js'
 import type { CronJob, Job } from '../../kinds/index.js'
 import { formatTime, isConditionTrue } from '../../object/index.js'
-import { type Failure, nameInSentence, objectOf, type Why, withoutRejectedName } from '../reasons.js'
+import { type Failure, objectOf, type Why } from '../reasons.js'
 import type { CronJobEvent } from './cron-plan.js'
 import type { Obstacle } from './missed-runs.js'
 

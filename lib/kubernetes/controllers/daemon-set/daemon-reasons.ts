@@ -1,12 +1,12 @@
 // Says why a DaemonSet creates or deletes a pod, and what it is waiting for.
 
-import { deletionOf, type Hold, lastChangeOf, resources } from '../../client/index.js'
+import { deletionOf, type Hold, lastChangeOf, nameInSentence, resources } from '../../client/index.js'
 import type { DaemonSet, Node, Pod } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
 import { endOf, explainTerminalPod, removalOf } from '../pods/pod-departures.js'
 import { describeAwaitedPod } from '../pods/pod-holds.js'
 import { isPodActive, isPodAvailable, isPodTerminal } from '../pods/pod-status-predicates.js'
-import { nameInSentence, objectOf, type Why } from '../reasons.js'
+import { objectOf, type Why } from '../reasons.js'
 import type { DaemonSetSnapshot } from './daemon-plan.js'
 import { checkNodeEligibility, isUpdated, targetNodeOf } from './daemon-pod.js'
 

@@ -2,10 +2,10 @@
 
 import type { Cause } from '../../../runtime/actor/index.js'
 import { formatCount } from '../../../runtime/std/index.js'
-import { deletionOf, type Hold, lastChangeOf } from '../../client/index.js'
+import { deletionOf, type Hold, lastChangeOf, nameInSentence } from '../../client/index.js'
 import type { Deployment, Pod, ReplicaSet } from '../../kinds/index.js'
 import { findCondition } from '../../object/index.js'
-import { nameInSentence, type Why } from '../reasons.js'
+import type { Why } from '../reasons.js'
 import { annotationsOf, desiredReplicasOf, maxRevision, revisionAnnotation } from './deployment-annotations.js'
 import { isActive, type ScaleOperation, sizeOf } from './deployment-plan.js'
 import { resolveRolloutBounds } from './rollout-bounds.js'

@@ -2,7 +2,15 @@
 // in `deployment-plan.ts` and `deployment-status.ts`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type EventRecorder, type Hold, isNamespaceTerminating, resources, type WorkQueue } from '../../client/index.js'
+import {
+  type EventRecorder,
+  type Hold,
+  isNamespaceTerminating,
+  nameInSentence,
+  resources,
+  type WorkQueue,
+  withoutRejectedName
+} from '../../client/index.js'
 import type { Deployment, DeploymentStatus, Pod, ReplicaSet } from '../../kinds/index.js'
 import {
   apiVersionOf,
@@ -18,7 +26,7 @@ import { planAdoption } from '../pods/adoption.js'
 import { byCreation } from '../pods/pod-status-predicates.js'
 import { hashLabel, sameTemplate, templateHash, withoutHashLabel } from '../pods/template-hash.js'
 import { isMarkedEquivalent, markIfLegacyEquivalent } from '../pods/template-upgrade-compatibility.js'
-import { holdOfFailedRequest, nameInSentence, type Why, withoutRejectedName } from '../reasons.js'
+import { holdOfFailedRequest, type Why } from '../reasons.js'
 import {
   annotationsOf,
   maxRevision,

@@ -2,7 +2,7 @@
 // tolerate it. It reports its progress in the status of each DeviceTaintRule.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { lastChangeOf, resources } from '../../client/index.js'
+import { lastChangeOf, nameInSentence, resources } from '../../client/index.js'
 import {
   DevicePools,
   evictionTimeMs,
@@ -19,7 +19,7 @@ import {
   doneOrRetry,
   type ReconcileResult
 } from '../controller-framework.js'
-import { nameInSentence, type Why } from '../reasons.js'
+import type { Why } from '../reasons.js'
 import { buildEvictionCondition, evictionInProgress } from './taint-rule-condition.js'
 
 export const deviceTaintEvictionController: ControllerDefinition = {

@@ -1,9 +1,9 @@
 // Says why the garbage collector deletes an object or removes one of its owners.
 
 import type { Cause } from '../../../runtime/actor/index.js'
-import { deletionOf, type Hold, lastChangeOf } from '../../client/index.js'
+import { deletionOf, type Hold, lastChangeOf, nameInSentence } from '../../client/index.js'
 import type { ApiObject, OwnerReference } from '../../object/index.js'
-import { nameInSentence, objectOf, type Why } from '../reasons.js'
+import { objectOf, type Why } from '../reasons.js'
 import type { GraphNode, OwnerRecord } from './owner-graph.js'
 
 /** What the collector knows of an owner that does not keep its dependent alive. */

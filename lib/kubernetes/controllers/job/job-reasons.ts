@@ -1,12 +1,12 @@
 // Says why a Job finishes, why it creates or deletes pods, and what it is waiting for.
 
 import { formatCount } from '../../../runtime/std/index.js'
-import { type Hold, lastChangeOf } from '../../client/index.js'
+import { type Hold, lastChangeOf, nameInSentence } from '../../client/index.js'
 import type { Job, Pod } from '../../kinds/index.js'
 import { type Condition, isConditionTrue } from '../../object/index.js'
 import { endOf } from '../pods/pod-departures.js'
 import { isPodReady, isPodTerminal } from '../pods/pod-status-predicates.js'
-import { nameInSentence, type Why } from '../reasons.js'
+import type { Why } from '../reasons.js'
 import { isSuspended, type JobSnapshot, replacesOnlyFailed } from './classify-and-count-pods.js'
 import { indexCount } from './index-set.js'
 import type { BackoffRecord } from './job-back-off.js'

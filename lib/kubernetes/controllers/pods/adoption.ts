@@ -3,7 +3,7 @@
 // is pure, and `applyAdoptionPlan` makes the API calls.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { lastChangeOf, type Resource } from '../../client/index.js'
+import { lastChangeOf, nameInSentence, type Resource } from '../../client/index.js'
 import {
   type ApiObject,
   controllerOf,
@@ -13,7 +13,7 @@ import {
   selectorOf
 } from '../../object/index.js'
 import type { ControllerScope } from '../controller-framework.js'
-import { nameInSentence, type Why } from '../reasons.js'
+import type { Why } from '../reasons.js'
 
 type SelectingOwner = ApiObject & { readonly spec: { readonly selector: LabelSelector } }
 

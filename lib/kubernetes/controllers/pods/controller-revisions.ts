@@ -6,7 +6,15 @@
 // pkg/controller/history).
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type ApiError, type Informer, indexers, type Resource, resources, type WorkQueue } from '../../client/index.js'
+import {
+  type ApiError,
+  type Informer,
+  indexers,
+  nameInSentence,
+  type Resource,
+  resources,
+  type WorkQueue
+} from '../../client/index.js'
 import type { ControllerRevision, PodTemplateSpec } from '../../kinds/index.js'
 import {
   type ApiObject,
@@ -22,7 +30,7 @@ import {
   withSortedKeys
 } from '../../object/index.js'
 import type { ControllerScope } from '../controller-framework.js'
-import { holdOfFailedRequest, nameInSentence } from '../reasons.js'
+import { holdOfFailedRequest } from '../reasons.js'
 import { applyAdoptionPlan, planAdoption } from './adoption.js'
 import { byCreation } from './pod-status-predicates.js'
 import { templateHash } from './template-hash.js'

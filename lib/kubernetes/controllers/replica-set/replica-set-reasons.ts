@@ -1,12 +1,12 @@
 // Says why a ReplicaSet creates or deletes pods, and what it is waiting for.
 
 import { formatCount } from '../../../runtime/std/index.js'
-import { type Hold, lastChangeOf } from '../../client/index.js'
+import { type Hold, lastChangeOf, nameInSentence } from '../../client/index.js'
 import type { Pod, ReplicaSet } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
 import type { PodControlFailure } from '../pods/pod-control.js'
 import { holdOfFailure } from '../pods/pod-holds.js'
-import { nameInSentence, type Why } from '../reasons.js'
+import type { Why } from '../reasons.js'
 import type { PodCounts } from './pod-counter.js'
 
 const adoptionCausesMax = 3

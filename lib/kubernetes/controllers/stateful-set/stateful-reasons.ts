@@ -1,13 +1,13 @@
 // Says why a StatefulSet creates or deletes a pod, and what it is waiting for.
 
 import { formatCount } from '../../../runtime/std/index.js'
-import { deletionOf, type Hold, lastChangeOf, resources } from '../../client/index.js'
+import { deletionOf, type Hold, lastChangeOf, nameInSentence, resources } from '../../client/index.js'
 import type { Pod, StatefulSet } from '../../kinds/index.js'
 import { type ApiObject, isBeingDeleted, type ObjectMeta } from '../../object/index.js'
 import { explainTerminalPod, removalOf } from '../pods/pod-departures.js'
 import { describeAwaitedPod } from '../pods/pod-holds.js'
 import { isPodTerminal } from '../pods/pod-status-predicates.js'
-import { type Failure, holdOfFailedRequest, nameInSentence, objectOf, type Why } from '../reasons.js'
+import { type Failure, holdOfFailedRequest, objectOf, type Why } from '../reasons.js'
 import { assignSlots, findScaleDownBlocker, isUnavailable, type StatefulSetSnapshot } from './stateful-plan.js'
 import { isInOrdinalRange, ordinalOf, revisionOf, startOrdinalOf } from './stateful-pod.js'
 

@@ -3,7 +3,7 @@
 // volumeattributesclass-protection-controller).
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type Hold, type Resource, resources } from '../../client/index.js'
+import { type Hold, nameInSentence, type Resource, resources } from '../../client/index.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod, VolumeAttributesClass } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
 import { claimNamesOf } from '../../volumes/index.js'
@@ -14,7 +14,7 @@ import {
   type ObjectReconciler,
   type ReconcileResult
 } from '../controller-framework.js'
-import { nameInSentence, objectOf } from '../reasons.js'
+import { objectOf } from '../reasons.js'
 import { claimOfVolume } from './storage-reasons.js'
 
 export const storageProtectionController: ControllerDefinition = {

@@ -1,9 +1,9 @@
 // Says why a volume is released or deleted, and why a claim stays unbound.
 
-import { deletionOf, type Hold, lastChangeOf, resources } from '../../client/index.js'
+import { deletionOf, type Hold, lastChangeOf, nameInSentence, resources } from '../../client/index.js'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
-import { nameInSentence, objectOf, type Why } from '../reasons.js'
+import { objectOf, type Why } from '../reasons.js'
 import type { ClaimPlan } from './claim-plan.js'
 
 /** Stands for the claim that a volume is bound to. */

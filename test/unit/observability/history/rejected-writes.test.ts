@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { inDefault } from '../../../simulation/simulated-cluster.js'
-import { apps, batch, templateOf, WorkloadCluster } from './workload-cluster.js'
+import { apps, batch, neverReady, templateOf, WorkloadCluster } from './workload-cluster.js'
 
 const endless = { 'kabuki.dev/run-seconds': 'never' }
 
@@ -57,4 +57,77 @@ t.test('a preemption and an eviction that fail say so', async t => {
   reject(cluster, 'node-lifecycle-controller', 'pods', 'delete')
   cluster.patch('/api/v1/nodes/worker-1', { spec: { taints: [{ key: 'repair', effect: 'NoExecute' }] } })
   assertWait(t, cluster, 'pod/victim', /has failed to evict/, 'node-lifecycle-controller-pods')
+})
+
+const waitsOf = (cluster, target) => cluster.why(target).waiting.map(({ text }) => text)
+
+t.test('a pod names the rule that fails its status, until the status is written', async t => {
+  const cluster = new WorkloadCluster({ nodes: 1 })
+  for (const [fail, verb] of [
+    [500, 'patch'],
+    [409, 'patch'],
+    [403, 'get']
+  ]) {
+    const id = `rule-${fail}`
+    cluster.inject('api', 'worker-1/kubelet', { resource: verb === 'get' ? 'pods' : 'pods/status', verb, fail, id })
+    cluster.createPod(`web-${fail}`)
+    cluster.wait(8)
+    assertWait(t, cluster, `pod/web-${fail}`, /^worker-1's kubelet cannot (update the status of|read) the pod: /, id)
+    cluster.inject('heal', id)
+    cluster.wait(11)
+    t.strictSame(waitsOf(cluster, `pod/web-${fail}`), [])
+  }
+})
+
+t.test('a request that fails is named even if its controller gives no reason of its own', async t => {
+  const cluster = new WorkloadCluster({ nodes: 1 })
+  reject(cluster, 'replicaset-controller', 'replicasets/status', 'update')
+  cluster.create('deployments', 'web')
+  const replicaSetRule = 'replicaset-controller-replicasets/status'
+  assertWait(t, cluster, 'deployment/web', /cannot update the status of ReplicaSet web-/, replicaSetRule)
+
+  reject(cluster, 'garbage-collector', 'replicasets', 'delete')
+  const [{ metadata }] = cluster.get(`${apps}/replicasets`).items
+  cluster.delete(`${apps}/deployments/web`)
+  assertWait(t, cluster, `rs/${metadata.name}`, /cannot delete the ReplicaSet/, 'garbage-collector-replicasets')
+
+  cluster.runPod('stranded')
+  cluster.inject('api', 'control-0/node-lifecycle-controller', { resource: 'nodes/status', fail: 403, id: 'nodes' })
+  cluster.inject('kill', 'worker-1', { stayDown: true })
+  cluster.wait(60)
+  assertWait(t, cluster, 'node/worker-1', /cannot update the status of worker-1/, 'nodes')
+})
+
+t.test('a failed request stands beside the other reason of its component', async t => {
+  const cluster = new WorkloadCluster({ nodes: 1 })
+  reject(cluster, 'replicaset-controller', 'replicasets/status', 'update')
+  cluster.create('replicasets', 'web', { template: templateOf('web', neverReady) })
+  const both = /waits until pod web-\w+ is ready\. It also cannot update the status of ReplicaSet web: /
+  assertWait(t, cluster, 'rs/web', both, 'replicaset-controller-replicasets/status')
+})
+
+t.test('a policy that denies a status is named', async t => {
+  const cluster = new WorkloadCluster({ nodes: 1 })
+  const admission = '/apis/admissionregistration.k8s.io/v1'
+  const resourceRules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['UPDATE'], resources: ['pods/status'] }]
+  cluster.request('POST', `${admission}/validatingadmissionpolicies`, {
+    metadata: { name: 'frozen' },
+    spec: { matchConstraints: { resourceRules }, validations: [{ expression: 'false' }] }
+  })
+  cluster.request('POST', `${admission}/validatingadmissionpolicybindings`, {
+    metadata: { name: 'frozen' },
+    spec: { policyName: 'frozen', validationActions: ['Deny'] }
+  })
+  cluster.wait(2)
+  cluster.createPod('web')
+  cluster.wait(3)
+  t.match(waitsOf(cluster, 'pod/web').join(' '), /cannot update the status of the pod: .*Policy 'frozen'/)
+})
+
+t.test('a write that only lost its response is not said to fail', async t => {
+  const cluster = new WorkloadCluster({ nodes: 1 })
+  cluster.inject('api', 'worker-1/kubelet', { resource: 'pods/status', reset: true, id: 'reset' })
+  cluster.createPod('web')
+  cluster.wait(25)
+  t.strictSame(waitsOf(cluster, 'pod/web'), [])
 })

@@ -162,8 +162,8 @@ t.test('a stuck rollout leads to the pod that is not ready, to a quota, or to th
   ])
   t.equal(
     cluster.records.filter(({ entry }) => entry.text?.includes('exceeded quota')).length,
-    1,
-    'retries add no records'
+    2,
+    'the client and then the controller report the first failure, and retries add no records'
   )
   cluster.delete(`${inDefault}/resourcequotas/small`)
   cluster.wait(10)
