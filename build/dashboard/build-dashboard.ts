@@ -8,6 +8,7 @@
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, sep } from 'node:path'
 import { type BuildOptions, build, type Metafile } from 'esbuild'
+import { defaultVersion, kubernetesVersions } from '../../lib/kubernetes/feature-gates/index.js'
 import { writeLicenses } from '../bundles/licenses.js'
 import { checkout, dist } from '../paths.js'
 import { directImports } from './bypass-index-modules.js'
@@ -56,6 +57,9 @@ export async function buildDashboard(outdir = `${dist}/resources/page`): Promise
   for (const name of ['page.js', ...chunks]) addEagerCompileHint(join(outdir, name))
   const schemas = `${dist}/resources/schemas.json`
   copyFileSync(schemas, join(outdir, 'schemas.json'))
+  // Some web servers would give a file that ends in `.gz` a Content-Encoding, and the worker decompresses it itself.
+  for (const version of kubernetesVersions.filter(version => version !== defaultVersion))
+    copyFileSync(`${dist}/resources/${version}/schemas.json.gz`, join(outdir, `schemas-${version}.gzip`))
   // The workers are built separately from the dashboard, because shared chunks would make the dashboard load code that
   // only the workers need.
   const workers = await build({

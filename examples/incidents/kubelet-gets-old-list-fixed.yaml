@@ -1,6 +1,6 @@
 # The twin of kubelet-gets-old-list.yaml. Kubernetes 1.35 turns on the feature gate WatchListClient, with which a
 # kubelet's first list is of the latest state. Upstream falls back to the old kind of list if that fails, as it
-# does with etcd 3.4.23. A browser simulates only 1.34, so run this file in a terminal.
+# does with etcd 3.4.23.
 question: The same happens on Kubernetes 1.35. Does the pod run only once?
 answer: Yes. The server that is cut off cannot serve the latest state, so the kubelet starts nothing until it has that.
 cluster: { nodes: 2, stores: 1, apiservers: 2, kubernetesVersion: "1.35" }

@@ -7,6 +7,7 @@ import * as path from 'node:path'
 import { pipeline, Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { constants, createBrotliCompress, createGzip } from 'node:zlib'
+import { defaultVersion, kubernetesVersions } from '../../../lib/kubernetes/feature-gates/index.js'
 import { servedRunFile } from '../../../lib/tools/dashboard/playground/index.js'
 import { compiledModuleName } from '../../../lib/tools/user-actors/index.js'
 import { copyRedactedTrace } from './site-trace.js'
@@ -20,7 +21,10 @@ const buildDirectory = fileURLToPath(
 const chunkPattern = /^part-\w+\.js$/
 const chunkImportPattern = /(?<="\.\/)part-\w+\.js(?=")/g
 const pageFiles = ['page.css', 'sequence.css', 'page.js', 'start.js', 'LICENSES.txt']
-const workerFiles = { playground: ['world.js', 'sim.js', 'experiment.js', 'schemas.json'], system: ['system.js'] }
+const schemaFiles = kubernetesVersions.map(version =>
+  version === defaultVersion ? 'schemas.json' : `schemas-${version}.gzip`
+)
+const workerFiles = { playground: ['world.js', 'sim.js', 'experiment.js', ...schemaFiles], system: ['system.js'] }
 const isPlaygroundFile = (name: string): boolean =>
   chunkPattern.test(name) ||
   [...pageFiles, ...Object.values(workerFiles).flat(), compiledModuleName, servedRunFile].includes(name)

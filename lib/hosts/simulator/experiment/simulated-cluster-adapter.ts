@@ -13,7 +13,6 @@ import {
   statusError,
   type WatchEvent
 } from '../../../kubernetes/client/index.js'
-import { defaultVersion, versionedResourceName } from '../../../kubernetes/feature-gates/index.js'
 import { healthOf } from '../../../kubernetes/health/index.js'
 import type { Pod } from '../../../kubernetes/kinds/index.js'
 import { dnsAddress } from '../../../kubernetes/network/index.js'
@@ -37,7 +36,6 @@ import {
   type ContainerImage,
   durationMsMax,
   type Experiment,
-  ExperimentError,
   type ExperimentHost,
   type ExperimentReport,
   ExperimentRun,
@@ -142,10 +140,6 @@ export class SimulatedHost implements ExperimentHost {
     this.#loadControllerSupervisor = loadControllerSupervisor
     const config = { ...defaultClusterConfig, ...cluster, runtime: 'simulated', unknownImages: 'simulate' } as const
     this.timing = config.timing
-    if (!cast.resources.has(versionedResourceName(config.kubernetesVersion, 'schemas.json')))
-      throw new ExperimentError(
-        `a browser simulates only Kubernetes ${defaultVersion}: run this experiment with \`kabuki sim\``
-      )
     const { listenAfterMs = 0, hasCloudDisks = false } = simulator ?? {}
     const controllers = hasCloudDisks ? ['-local-path-provisioner', ...config.controllers] : config.controllers
     const { machines } = buildTopology({ ...config, controllers }, { ...networkedEnvironment, listenAfterMs })

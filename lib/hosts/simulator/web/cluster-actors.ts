@@ -3,6 +3,11 @@
 
 import { find, load } from '../../../../actors/catalog.js'
 import {
+  defaultVersion,
+  type KubernetesVersion,
+  versionedResourceName
+} from '../../../kubernetes/feature-gates/index.js'
+import {
   buildTopology,
   type ClusterConfig,
   defaultClusterConfig,
@@ -34,9 +39,9 @@ const simulatedActorNames = [
   'supervisor'
 ]
 
-export async function loadClusterActors() {
+export async function loadClusterActors(version: KubernetesVersion = defaultVersion) {
   const [schemas, { selectControllers }] = await Promise.all([
-    loadSchemas().catch(() => throwLoadError('its schemas')),
+    loadSchemas(version).catch(() => throwLoadError('its schemas')),
     import('../../../kubernetes/controllers/index.js').catch(() => throwLoadError('its controllers')),
     ...simulatedActorNames.map(name => load(name).catch(() => throwLoadError('one of its components')))
   ])
@@ -44,15 +49,17 @@ export async function loadClusterActors() {
     supervisor: find('supervisor'),
     store: find('store'),
     controllersOf: selectControllers,
-    resources: new Map([['schemas.json', schemas]])
+    resources: new Map([[versionedResourceName(version, 'schemas.json'), schemas]])
   }
 }
 
 /** Fetches the schemas that the build generated next to this script. */
-async function loadSchemas(): Promise<Uint8Array> {
-  const response = await fetch(new URL('schemas.json', import.meta.url))
+async function loadSchemas(version: KubernetesVersion): Promise<Uint8Array> {
+  const isDefault = version === defaultVersion
+  const response = await fetch(new URL(isDefault ? 'schemas.json' : `schemas-${version}.gzip`, import.meta.url))
   if (!response.ok) throw new Error(response.statusText)
-  return new Uint8Array(await response.arrayBuffer())
+  const body = isDefault ? response.body : response.body?.pipeThrough(new DecompressionStream('gzip'))
+  return new Uint8Array(await new Response(body).arrayBuffer())
 }
 
 function throwLoadError(what: string): never {

@@ -45,7 +45,8 @@ const ticksPerReport = 100
 async function judge(request: ToExperiment): Promise<void> {
   const experiment = readExperiment(request)
   const { file, seed = seedDefault } = experiment
-  for (const simulation = simulateExperiment(experiment, { cast: await loadClusterActors(), seed }); ;) {
+  const cast = await loadClusterActors(experiment.cluster?.kubernetesVersion)
+  for (const simulation = simulateExperiment(experiment, { cast, seed }); ;) {
     let next = simulation.next()
     for (let ticks = 1; ticks < ticksPerReport && next.done !== true; ticks++) next = simulation.next()
     const { checks } = next.value
@@ -61,7 +62,7 @@ async function judge(request: ToExperiment): Promise<void> {
 /** The seed is the experiment's own. */
 async function play(run: PlaygroundRun, played: PlayedExperiment): Promise<void> {
   const experiment = readExperiment(played)
-  const cast = await loadClusterActors()
+  const cast = await loadClusterActors(experiment.cluster?.kubernetesVersion)
   player = new PlaygroundPlayer(
     options => new ExperimentPlayground({ ...options, cast, experiment }),
     { ...run, seed: experiment.seed ?? seedDefault },
