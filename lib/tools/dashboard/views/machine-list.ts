@@ -55,7 +55,7 @@ export interface ComponentView {
 
 export interface PodView {
   readonly key: string
-  readonly state: 'ready' | 'starting' | 'terminating' | 'failed'
+  readonly state: 'ready' | 'not ready' | 'starting' | 'terminating' | 'failed'
 }
 
 /** The components in display order. All other actors on a machine are listed with its controllers. */
@@ -180,7 +180,10 @@ function podsAt(history: ClusterHistory, us: number): Map<string, PodView[]> {
 function podState(pod: TracedObject): PodView['state'] | undefined {
   if (pod.metadata.deletionTimestamp !== undefined) return 'terminating'
   const { level } = healthOf(pod)
-  return level === 'over' ? undefined : level === 'good' ? 'ready' : level === 'bad' ? 'failed' : 'starting'
+  if (level === 'over') return undefined
+  if (level === 'good') return 'ready'
+  if (level === 'bad') return 'failed'
+  return pod.status?.phase === 'Running' ? 'not ready' : 'starting'
 }
 
 /** Describes the cut and slow links of each machine. */
@@ -230,7 +233,7 @@ function groupLinksByMachine(links: readonly string[], machines: number): [name:
 
 /** Returns a summary such as "4 ready, 1 starting", or '' if there are no pods. */
 export function formatPodCounts(pods: readonly PodView[]): string {
-  const states = ['ready', 'starting', 'terminating', 'failed'] as const
+  const states = ['ready', 'not ready', 'starting', 'terminating', 'failed'] as const
   const counts = states
     .map(state => [pods.filter(pod => pod.state === state).length, state] as const)
     .filter(([count]) => count > 0)

@@ -10,6 +10,7 @@ const clusterLegend: readonly (readonly [className: string, sign: string, meanin
   ['part paused', 'store ‖', 'is paused'],
   ['pod ready', '', 'ready pod'],
   ['pod starting', '', 'starting pod'],
+  ['pod not-ready', '', 'running pod that is not ready'],
   ['pod terminating', '', 'terminating pod'],
   ['pod failed', '', 'failing pod']
 ]

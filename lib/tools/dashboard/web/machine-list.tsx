@@ -174,7 +174,7 @@ function PodDots({
         <button
           key={key}
           type="button"
-          class={`pod ${state}`}
+          class={`pod ${state.replace(' ', '-')}`}
           tabIndex={-1}
           aria-hidden="true"
           title={`${key}: ${state}`}

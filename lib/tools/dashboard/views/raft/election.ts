@@ -2,6 +2,7 @@
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
 import { type MessageRecord, parseRaftSummary } from '../../../../runtime/trace/index.js'
+import { findLeaderLossUs } from './leader-loss.js'
 
 export interface Ballot {
   readonly voter: string
@@ -35,6 +36,8 @@ export interface Campaign {
   readonly outcome: 'elected' | 'failed' | 'open'
   /** The reason why the campaign failed, if the ballots do not explain it. */
   readonly failureReason: string
+  /** If the candidate is elected, when the store had lost its last leader. */
+  readonly leaderLostUs?: number | undefined
 }
 
 export const campaignsMax = 50
@@ -205,7 +208,10 @@ function withOutcome(history: ClusterHistory, campaign: Campaign, toUs: number, 
     .find(
       state => state.atUs >= atUs && state.atUs <= toUs && state.facts.role === 'leader' && state.facts.term === term
     )
-  if (leaderState !== undefined) return { ...campaign, outcome: 'elected', untilUs: leaderState.atUs }
+  if (leaderState !== undefined) {
+    const leaderLostUs = findLeaderLossUs(history, term, leaderState.atUs)
+    return { ...campaign, outcome: 'elected', untilUs: leaderState.atUs, leaderLostUs }
+  }
   const died = history
     .actorStates(candidate)
     .some(state => state.state === 'down' && state.atUs >= atUs && state.atUs <= untilUs + responseUsMax / 4)

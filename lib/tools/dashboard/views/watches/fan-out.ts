@@ -106,6 +106,14 @@ export class FanOut {
     return { state: isProven ? 'behind' : 'unrecorded', obstacle }
   }
 
+  /** Returns the receivers from which an obstacle has kept the write. */
+  behindAt(receivers: readonly Receiver[], us: number): Receiver[] {
+    return receivers.filter(receiver => {
+      const progress = this.progressAt(receiver, us)
+      return progress.state === 'behind' && progress.obstacle !== undefined
+    })
+  }
+
   /** Returns what kept the write from a receiver that did not have it at a moment. */
   obstacleAt(receiver: Receiver, us: number): Obstacle | undefined {
     const { watcher, loss, arrival } = receiver

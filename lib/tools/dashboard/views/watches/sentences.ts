@@ -63,7 +63,16 @@ const summaryPhrases: readonly (readonly [RowState, string, string])[] = [
   ['unrecorded', 'has no recorded arrival', 'have no recorded arrival']
 ]
 
+/** An API server that is behind may have no watchers, but it serves old state to any client that reaches it. */
 export function summarize(fanOut: FanOut, us: number): string {
+  const servers = fanOut.behindAt(fanOut.servers, us).map(({ watcher }) => machineOf(watcher.name))
+  const watchers = summarizeWatchers(fanOut, us)
+  if (servers.length === 0) return watchers
+  const subject = servers.length === 1 ? `The API server on ${servers[0]} is` : `${servers.length} API servers are`
+  return `${subject} behind. ${watchers}`
+}
+
+function summarizeWatchers(fanOut: FanOut, us: number): string {
   const { watchers, write } = fanOut
   if (watchers.length === 0) return `The record has no watcher of ${write.resource}.`
   const states = watchers.map(receiver => stateOf(fanOut.progressAt(receiver, us)))

@@ -8,15 +8,18 @@ import { nameGroup, roleOf } from './grouping.js'
 import { type LossPeriod, lossPeriodsOf, type RulePeriod, rulePeriodsOf } from './obstacles.js'
 import { FanOutLayout } from './picture.js'
 import { endOf, type Watcher, WatchIndex } from './watch-streams.js'
-import { chooseWrite, offeredWrites } from './write-choice.js'
+import { chooseWrite, findFirstMissed, offeredWrites } from './write-choice.js'
 import { type Write, WriteLog } from './writes.js'
 
 export interface WriteChoice {
   readonly write: Write
   readonly text: string
-  /** The number of watchers that are behind on it. */
+  /** The number of API servers and watchers that are behind on it. */
   readonly behind: number
 }
+
+/** A younger renewal may just be on its way over a slow link. */
+const renewalAgeUsMin = 1_000_000
 
 export class Watches {
   readonly writes: WriteLog
@@ -35,20 +38,31 @@ export class Watches {
     this.writes = new WriteLog(history)
   }
 
-  /** Returns the write to show at a moment, if the user has not chosen one. */
+  /**
+   * Returns the write to show at a moment, if the user has not chosen one. An API server that is cut off from a quiet
+   * cluster lacks only heartbeats, so one of those is shown then.
+   */
   interestingAt(us: number): Write | undefined {
-    return chooseWrite(this.writes.recent(us), {
+    const isMissed = (write: Write | undefined): boolean => {
+      const fanOut = write && this.fanOutOf(write)
+      return fanOut !== undefined && fanOut.behindAt(fanOut.servers, us).length > 0
+    }
+    const chosen = chooseWrite(this.writes.recent(us), {
       countWatchers: ({ resource }) => this.#index.watchersOf(resource).length,
       isTraced: write => this.fanOutOf(write).member !== undefined
     })
+    if (isMissed(chosen)) return chosen
+    const renewal = findFirstMissed(this.writes.latestRenewals(us - renewalAgeUsMin), id =>
+      isMissed(this.writes.find(id))
+    )
+    return renewal === undefined ? chosen : this.writes.find(renewal)
   }
 
   /** Returns the writes to offer at a moment, newest first. */
   choicesAt(us: number): WriteChoice[] {
     return offeredWrites(this.writes.recent(us)).map(write => {
       const fanOut = this.fanOutOf(write)
-      const progresses = fanOut.watchers.map(receiver => fanOut.progressAt(receiver, us))
-      const behind = progresses.filter(progress => progress.state === 'behind' && progress.obstacle !== undefined)
+      const behind = fanOut.behindAt([...fanOut.servers, ...fanOut.watchers], us)
       return { write, text: this.writes.describe(write), behind: behind.length }
     })
   }

@@ -36,6 +36,22 @@ export function chooseWrite(writes: Iterable<Write>, facts: WriteFacts): Write |
   return checked.find(facts.isTraced) ?? ranked[0] ?? newest
 }
 
+/**
+ * Returns the first of the versions that a receiver lacks, if it lacks the last. That choice stays the same while
+ * further versions come. `versions` has the oldest first.
+ */
+export function findFirstMissed<T>(versions: readonly T[], isMissed: (version: T) => boolean): T | undefined {
+  let low = 0
+  let high = versions.length - 1
+  if (high < 0 || !isMissed(versions[high] as T)) return undefined
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2)
+    if (isMissed(versions[middle] as T)) high = middle
+    else low = middle + 1
+  }
+  return versions[high]
+}
+
 /** Returns the latest writes of each sort, and those of users even if they are older. */
 export function offeredWrites(writes: Iterable<Write>): Write[] {
   const offered: Write[] = []

@@ -86,6 +86,15 @@ export class WriteLog {
     }
   }
 
+  /** Returns the versions of the Lease that was renewed last before a moment, oldest first. */
+  latestRenewals(us: number): readonly WriteId[] {
+    const latest = this.#history
+      .objectRecordsAt(us, 'leases/')
+      .sort((a, b) => a.revision - b.revision)
+      .at(-1)
+    return latest === undefined ? [] : this.#history.objectVersions(latest.key).filter(({ atUs }) => atUs <= us)
+  }
+
   /** Returns the writes that name this one as a cause, directly or through a decision of their author. */
   effectsOf({ revision }: Write): Effect[] {
     const effects: Effect[] = []

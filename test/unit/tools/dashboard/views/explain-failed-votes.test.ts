@@ -93,3 +93,23 @@ t.test('a vote is grouped with its pre-vote, and repeated pre-votes count as ret
   ])
   t.strictSame(findCampaigns(historyFrom(stores()), 0, second), [])
 })
+
+t.test('the time without a leader begins when the last leader stops, steps down or is cut off', async t => {
+  const leads = { role: 'leader', term: 1 }
+  const network = (atUs, cuts) => ({ what: 'network', atUs, cuts, slowMs: {} })
+  const won = [...voteRound('vote', 2, ['term 2 granted true']), store(a, second + 900, { role: 'leader', term: 2 })]
+  const cases = [
+    ['it is killed', [store(c, 300, leads, 'down')], 300],
+    ['it is paused', [store(c, 300, leads, 'paused')], 300],
+    ['it steps down', [store(c, 200, { ...leads, logIndex: 9 }), store(c, 300)], 300],
+    ['it is cut off, and steps down later', [network(200, ['c2>c0', 'c2>c1']), store(c, 300)], 200],
+    ['it loses one follower after the other', [network(200, ['c2>c0']), network(300, ['c2>c0', 'c1>c2'])], 300],
+    ['an earlier cut has healed', [network(100, ['c2>c0', 'c2>c1']), network(200, []), store(c, 300)], 300],
+    ['it leads until it is replaced', [], undefined]
+  ]
+  for (const [title, records, expectedUs] of cases) {
+    const [campaign] = findCampaigns(historyFrom(stores({}, leads), records, won), 0, 2 * second)
+    t.hasStrict(campaign, { outcome: 'elected', leaderLostUs: expectedUs }, title)
+  }
+  t.equal(findCampaigns(historyFrom(stores(), won), 0, 2 * second)[0].leaderLostUs, undefined, 'it is the first leader')
+})

@@ -95,6 +95,7 @@ t.test('each machine is listed with its components, pods and problems', async t 
     pod('a', 'worker-1'),
     pod('b', 'worker-1', { metadata: { name: 'b', deletionTimestamp: 'now' } }),
     pod('c', 'worker-1', { status: { phase: 'Pending' } }),
+    pod('g', 'worker-1', { status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'False' }] } }),
     pod('d', 'worker-1', { status: { phase: 'Failed' } }),
     pod('e', 'worker-1', { status: { phase: 'Succeeded' } }),
     pod('f', undefined, { status: { phase: 'Pending' } }),
@@ -131,8 +132,8 @@ t.test('each machine is listed with its components, pods and problems', async t 
   )
   t.equal(
     formatPodCounts(workers[0].pods),
-    '1 ready, 1 starting, 1 terminating, 1 failed',
-    'finished pods are not counted'
+    '1 ready, 1 not ready, 1 starting, 1 terminating, 1 failed',
+    'a running pod is not starting, and finished pods are not counted'
   )
   t.equal(unscheduledPods.length, 1)
   t.ok(workers.every(needsAttention))

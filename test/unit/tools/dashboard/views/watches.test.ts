@@ -186,6 +186,14 @@ t.test("a watcher's row says when it got the write, or gives the recorded reason
   t.end()
 })
 
+t.test('the summary names an API server that is behind, even if nobody watches through it', t => {
+  const other = 'c2/apiserver'
+  const records = [...watch(10, kubelet), fromStore(), toWatcher(3 * ms), state(5, other, 'running')]
+  const cutOff = [...watch(10, other, '', 2, store), network(20, ['c0>c2'])]
+  t.equal(pictureOf([...records, ...cutOff]).summary, 'The API server on c2 is behind. Of 1 watcher of pods, 1 has it.')
+  t.end()
+})
+
 t.test('the picture has only those who watched the resource when it was written', t => {
   const cases = [
     ['another resource', watch(10, kubelet, '/api/v1/nodes?watch=true')],
@@ -335,6 +343,15 @@ t.test("the view starts with the user's write or the most watched one of the lat
       title
     )
   t.equal(new Watches(historyFrom([])).interestingAt(0), undefined)
+  t.end()
+})
+
+t.test('if an API server lacks only heartbeats, the first of them is shown', t => {
+  const renewals = [8, 9, 10].flatMap(revision => written(revision * second, revision, object('Lease', 'leader')))
+  const revisionOf = (...records: TraceRecord[]): number =>
+    new Watches(historyFrom([...base, fromStore(), ...renewals, ...records])).interestingAt(20 * second).revision
+  t.equal(revisionOf(), 7)
+  t.equal(revisionOf(network(5 * second, ['c0>c1'])), 8)
   t.end()
 })
 

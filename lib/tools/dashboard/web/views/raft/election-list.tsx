@@ -58,9 +58,9 @@ function CampaignCard({ dashboard, campaign }: { readonly dashboard: DashboardSt
         <h3>
           {memberName(candidate)} {outcomeText(outcome)} in term {term}
           <span class="soft">
-            {outcome === 'elected' ? ` after ${formatElapsed(atUs, untilUs)}` : ''}
             {failureReason === '' ? '' : `: ${failureReason.replace(/^it /, '')}`}
             {previousAttempts > 0 && ` (attempt ${previousAttempts + 1})`}
+            {outcome === 'elected' && describeDurations(campaign)}
           </span>
         </h3>
         <time>{formatDisplayTime(atUs)}</time>
@@ -73,6 +73,14 @@ function CampaignCard({ dashboard, campaign }: { readonly dashboard: DashboardSt
       ))}
     </article>
   )
+}
+
+/** Most of the time without a leader passes before the vote, while the followers wait for their timeouts. */
+function describeDurations({ atUs, untilUs, leaderLostUs }: Campaign): string {
+  const vote = `The vote took ${formatElapsed(atUs, untilUs)}.`
+  return leaderLostUs === undefined
+    ? `. ${vote}`
+    : ` after ${formatElapsed(leaderLostUs, untilUs)} without a leader. ${vote}`
 }
 
 const outcomeText = (outcome: Campaign['outcome']): string =>
