@@ -10,6 +10,8 @@ export interface Incident {
   readonly title: string
   /** The playground's fragment. It is absent if the incident needs threads. */
   readonly link: string | undefined
+  /** The object that its step `why` asks about, such as `pod/db-0`. It is absent if that is a component. */
+  readonly subject: string | undefined
 }
 
 const folder = join(checkout, 'examples/incidents')
@@ -28,5 +30,6 @@ export const listIncidents = (files: Readonly<Record<string, string>>): Incident
     .map(([name, text]) => ({
       name,
       title: /^# (.*?)\r?$/m.exec(text)?.[1] ?? name,
-      link: /^# +kabuki playground '(#incident=.*)'/m.exec(text)?.[1]
+      link: /^# +kabuki playground '(#incident=.*)'/m.exec(text)?.[1],
+      subject: /^ +- why: (\w+\/[\w.-]+)\r?$/m.exec(text)?.[1]
     }))

@@ -10,7 +10,7 @@
 # store has one member, so that the partition stalls no request of the healthy API server.
 #
 #   kabuki chaos run examples/incidents/kubelet-gets-old-list.yaml --sim
-#   kabuki playground '#incident=kubelet-gets-old-list&at=20000'
+#   kabuki playground '#incident=kubelet-gets-old-list'
 question: A pod moves, and its old node then asks an API server that is cut off. Does the pod run only once?
 answer: No. That server's cache still has the old pod, so worker-1 starts db-0 again while it runs on worker-2.
 cluster: { nodes: 2, stores: 1, apiservers: 2 }
@@ -41,10 +41,12 @@ steps:
   - wait: { get: pod/db-0, where: { spec.nodeName: worker-2 }, condition: Ready }
   - fault: { action: kill, targets: [control-0/apiserver], for: 3s }
   - fault: { action: kill, targets: [worker-1], power: true }
-  - wait: 15s
-  - fault: { action: heal, targets: [control-1] }
-  # The Event about the second start went to the server that was cut off, and is lost.
-  - name: "symptom: worker-1 was running the deleted pod, and stops it a second time"
-    wait: { get: events, where: { reason: Killing, source.host: worker-1 }, count: 2 }
+  - wait: 8s
   - why: pod/db-0
     contains: [partitioned control-1, control-1/apiserver had listed it from a stale cache]
+    name: "symptom: worker-1 has taken the deleted db-0 from a stale list, while the new one runs on worker-2"
+  - wait: 7s
+  - fault: { action: heal, targets: [control-1] }
+  # The Event about the second start went to the server that was cut off, and is lost.
+  - name: worker-1 was running the deleted pod, and stops it a second time
+    wait: { get: events, where: { reason: Killing, source.host: worker-1 }, count: 2 }

@@ -41,5 +41,5 @@ steps:
   - name: "symptom: the Service has no ready address"
     expect: { get: endpoints/web, where: { "subsets[0].addresses": null } }
     for: 10s
-  - why: deployment/web
+  - why: service/web
     contains: [partitioned, Lease was]

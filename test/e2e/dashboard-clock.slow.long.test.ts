@@ -68,6 +68,6 @@ t.test('the playground lets virtual time pass, and stays paused if it was', opti
   await displayedTime.getByText(/^2\.000/).waitFor()
   await advance(page, '20 s')
   await page.getByText('The clock has advanced by 20 s.').waitFor()
-  await page.locator('.clock-fold', { hasText: '+20 s' }).waitFor()
+  await page.locator('.fold-label', { hasText: '+20 s' }).waitFor()
   t.match(await displayedTime.textContent(), /^22\.00/)
 })

@@ -13,8 +13,14 @@ const dayUs = 86_400 * secondUs
  */
 export function formatMoment(us: number, spanUs = secondUs, originUs?: number): string {
   const digits = spanUs < 20_000 ? 6 : spanUs < 20 * secondUs ? 3 : 1
-  return formatClock(us, digits, originUs) + (originUs === undefined && us < clockFormatUsMin ? ' s' : '')
+  return formatClock(us, digits, originUs) + unitOf(us, originUs)
 }
+
+/** Formats a time that is only known to the second, in the same way. */
+export const formatSecond = (us: number, originUs?: number): string =>
+  formatClock(us, 0, originUs) + unitOf(us, originUs)
+
+const unitOf = (us: number, originUs?: number): string => (originUs === undefined && us < clockFormatUsMin ? ' s' : '')
 
 /** Formats a trace time without a unit, as `4.006`, as `12:34.006` after ten minutes, or as the time of day. */
 export function formatClock(us: number, digits: number, originUs?: number): string {

@@ -3,7 +3,9 @@
 
 export type { Problem } from '../../../kubernetes/health/index.js'
 export { eventsWithAdvances, TimelineAxis, withAdvances } from './clock-advances.js'
-export { compareNatural, formatMoment } from './formatting.js'
+export { describeDecisiveStep, describeExperimentResult, timeOfChange } from './experiment-result.js'
+export { compareNatural, formatMoment, formatSecond } from './formatting.js'
+export { slotWidthsOf } from './label-slots.js'
 export { buildLoadCharts, type Chart, type ChartMarker, formatChartValue } from './load/load-charts.js'
 export {
   type ComponentView,
@@ -86,6 +88,7 @@ export { captionOf, findAdjacentStep, type RaftStep, stepAt } from './raft/expla
 export { memberName } from './raft/raft-members.js'
 export { type Ring, type RingMember, type RingMessage, ringAt } from './raft/ring-diagram-model.js'
 export { firstStopUs, type TourButton, type TourProgress, type TourStop, tourAt } from './raft/tour.js'
+export { replaceTimesOfDay, withoutCommands } from './recorded-text.js'
 export {
   type CandidateNode,
   explainScheduling,

@@ -1,25 +1,44 @@
 // The line above an experiment's run: its question, how this run has answered it, and the way to an incident's twin.
+// An incident opens with the object that shows its symptom, and with the reason for it.
 
-import { type ExperimentOutline, findDecisiveStep } from '../playground/index.js'
+import { useEffect } from 'preact/hooks'
+import { findDecisiveStep } from '../playground/index.js'
+import { describeDecisiveStep, describeExperimentResult, timeOfChange } from '../views/index.js'
 import type { DashboardState } from './dashboard-state.js'
 import { formatDisplayTime } from './format-time.js'
+import { incidents } from './incidents.js'
+import { symptomQuestions } from './symptom-questions.js'
+
+/** The subject is shown once for each page, and is then left to the user. */
+const opened = new WeakSet<DashboardState>()
 
 export function ExperimentBanner({ dashboard }: { readonly dashboard: DashboardState }) {
   dashboard.historyVersion.value
   const { runs, twin } = dashboard.source
-  if (runs?.shown.experiment === undefined) return null
-  const { experiment, deeds, without = [] } = runs.shown
-  const { question, report } = experiment
-  const step = report && findDecisiveStep(report)
+  const { experiment, deeds = [], without = [] } = runs?.shown ?? {}
+  const step = experiment?.report && findDecisiveStep(experiment.report)
+  const actionTimesUs = deeds.map(action => ('atUs' in action ? action.atUs : 0))
+  const change = timeOfChange(actionTimesUs, without, step?.atUs)
+  const isAtStep = step?.atUs === dashboard.displayedUs.value
+  useEffect(() => {
+    if (step === undefined || !isAtStep || change !== 'never' || opened.has(dashboard)) return
+    opened.add(dashboard)
+    showSubject(dashboard, step.atUs)
+  }, [isAtStep])
+  if (experiment === undefined) return null
+  const goTo = (atUs: number): void => {
+    dashboard.seekTo(atUs)
+    showSubject(dashboard, atUs)
+  }
   return (
     <section class="experiment-banner" aria-label="Experiment">
       <p>
-        <b>{question}</b> {describeResult(experiment, deeds.length + without.length > 0)}
+        <b>{experiment.question}</b> {describeExperimentResult(experiment, change)}
       </p>
       <p class="ways">
         {step !== undefined && (
-          <button type="button" class="link" title="Go to this moment" onClick={() => dashboard.seekTo(step.atUs)}>
-            {formatDisplayTime(step.atUs)}, {step.name}
+          <button type="button" class="link" title="Go to this moment" onClick={() => goTo(step.atUs)}>
+            {describeDecisiveStep(step.name, formatDisplayTime(step.atUs), change)}
           </button>
         )}
         {twin !== undefined && (
@@ -32,13 +51,16 @@ export function ExperimentBanner({ dashboard }: { readonly dashboard: DashboardS
   )
 }
 
-/** The file's answer is about the run that it describes, so a changed run does not get it. */
-function describeResult({ report, activity }: ExperimentOutline, isChanged: boolean): string {
-  const run = isChanged ? 'the changed run' : 'this run'
-  if (report === undefined) return activity === undefined ? '' : `In ${run}, the experiment is still at “${activity}”.`
-  if (report.errors.length > 0) return `The experiment has no result in ${run}: ${report.errors[0]}`
-  const failed = report.checks.find(({ result }) => result === 'failed')
-  if (failed === undefined) return isChanged ? 'Every step still passes in the changed run.' : report.answer
-  if (failed.group !== 'step') return `In ${run}, the check “${failed.name}” fails.`
-  return `In ${run}, the experiment ends early, because its step “${failed.name}” does not hold.`
+function showSubject(dashboard: DashboardState, atUs: number): void {
+  const subject = incidents.find(({ name }) => dashboard.source.twin?.name === `${name}-fixed`)?.subject
+  if (subject === undefined) return
+  const { key, object } =
+    dashboard.history
+      .objectRecordsAt(atUs)
+      .find(({ object }) => `${object?.kind.toLowerCase()}/${object?.metadata.name}` === subject) ?? {}
+  if (key === undefined || !object) return
+  dashboard.selection.value = { what: 'object', name: key }
+  const question = { key, title: `${object.kind} ${object.metadata.name}` }
+  symptomQuestions.add(question)
+  dashboard.question.value = question
 }

@@ -7,7 +7,7 @@ import { signal } from '@preact/signals'
 import { ClusterHistory } from '../../../observability/history/cluster/index.js'
 import { formatDurationUs } from '../../../observability/history/story/index.js'
 import type { TraceHeader } from '../../../runtime/trace/index.js'
-import { formatMoment } from '../views/index.js'
+import { formatMoment, formatSecond, replaceTimesOfDay } from '../views/index.js'
 
 /** The start of the displayed trace in milliseconds since 1970, or undefined if it uses simulated time. */
 export const traceStartMs = signal<number | undefined>(undefined)
@@ -26,8 +26,19 @@ export function shownUsAt(us: number): number {
   const { time } = displayedHistory.value
   const startMs = traceStartMs.value
   if (startMs === undefined) return time.elapsedUs(0, us)
-  const ms = time.isKnown ? time.msAt(us) : startMs + us / 1000
-  return Math.round((ms - new Date(ms).getTimezoneOffset() * 60_000) * 1000)
+  return localUsOf(time.isKnown ? time.msAt(us) : startMs + us / 1000)
+}
+
+const localUsOf = (ms: number): number => Math.round((ms - new Date(ms).getTimezoneOffset() * 60_000) * 1000)
+
+/** Gives the times of day in a sentence the page's format. `us` is the trace time at which the sentence holds. */
+export function withDisplayTimes(text: string, us: number): string {
+  const { time } = displayedHistory.value
+  if (!time.isKnown) return text
+  return replaceTimesOfDay(text, time.msAt(us), ms => {
+    const shownUs = traceStartMs.value === undefined ? Math.max(0, ms - time.msAt(0)) * 1000 : localUsOf(ms)
+    return formatSecond(shownUs, shownOriginUs())
+  })
 }
 
 /** Formats a time as `4.006 s` or `14:03:07.250`, with enough digits to distinguish times within a span of `spanUs`. */

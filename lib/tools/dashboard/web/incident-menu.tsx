@@ -1,11 +1,6 @@
 // The playground's menu of incidents. Choosing one opens its link.
 
-interface Incident {
-  readonly title: string
-  readonly link: string
-}
-
-const incidents = (import.meta as unknown as { readonly incidents: readonly Incident[] }).incidents
+import { incidents } from './incidents.js'
 
 export function IncidentMenu() {
   if (document.documentElement.dataset.source !== 'playground') return null

@@ -7,7 +7,7 @@ import {
   quorumSubject,
   selectProblems
 } from '../../../observability/history/story/index.js'
-import type { Problem } from '../views/index.js'
+import { type Problem, withoutCommands } from '../views/index.js'
 import type { DashboardState } from './dashboard-state.js'
 import { useThrottled } from './throttled-signal.js'
 
@@ -42,7 +42,7 @@ export function ProblemList({ problems }: { readonly problems: Problems }) {
     <ul class="plain problems" aria-label="Problems">
       {selectProblems(bad, displayedMax).map(({ text, detail }) => (
         <li key={text} title={detail}>
-          {abbreviateLongWords(text)}
+          {abbreviateLongWords(withoutCommands(text))}
         </li>
       ))}
       {bad.length > displayedMax && <li>and {bad.length - displayedMax} more</li>}

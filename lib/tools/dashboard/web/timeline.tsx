@@ -1,9 +1,10 @@
 // The timeline: the whole recording, with marks for important events and a handle for the displayed time. A forked
 // run has two timelines on one axis.
 
+import { Fragment } from 'preact'
 import { useMemo, useRef, useState } from 'preact/hooks'
 import { abbreviateLongWords, formatDurationUs } from '../../../observability/history/story/index.js'
-import { snapToMark, TimelineAxis, type TimeWindow, windowContaining } from '../views/index.js'
+import { slotWidthsOf, snapToMark, TimelineAxis, type TimeWindow, windowContaining } from '../views/index.js'
 import { AdvanceControl } from './advance-control.js'
 import type { DashboardState } from './dashboard-state.js'
 import { formatDisplayTime, formatElapsed } from './format-time.js'
@@ -47,7 +48,7 @@ export function Timeline({ dashboard }: { readonly dashboard: DashboardState }) 
     const marginUs = (snapPixels / clientWidth) * widthUs
     return (axis.usAt(placeUs + marginUs) - axis.usAt(placeUs - marginUs)) / 2
   }
-  const percentAt = (at: number): string => `${axis.fractionAt(at) * 100}%`
+  const percentAt = (at: number): string => percent(axis.fractionAt(at))
   const step = (event: KeyboardEvent): void => {
     const direction = { ArrowLeft: -1, ArrowDown: -1, ArrowRight: 1, ArrowUp: 1 }[event.key]
     if (direction === undefined || event.shiftKey) return
@@ -180,14 +181,20 @@ function LagStatus({ lagMs }: { readonly lagMs: number | undefined }) {
   )
 }
 
-function Folds({ axis }: { readonly axis: TimelineAxis }) {
+function Folds({ axis: { bands } }: { readonly axis: TimelineAxis }) {
+  const slotWidths = slotWidthsOf(bands.map(({ left, width }) => left + width / 2))
   return (
     <>
-      {axis.bands.map(({ left, width, advance }) => (
-        <span key={advance.sinceUs} class="clock-fold" style={{ left: `${left * 100}%`, width: `${width * 100}%` }}>
-          <span>+{formatDurationUs(advance.byUs)}</span>
-        </span>
+      {bands.map(({ left, width, advance }, index) => (
+        <Fragment key={advance.sinceUs}>
+          <span class="clock-fold" style={{ left: percent(left), width: percent(width) }} />
+          <span class="fold-label" style={{ left: percent(left + width / 2), width: percent(slotWidths[index] ?? 0) }}>
+            <span>+{formatDurationUs(advance.byUs)}</span>
+          </span>
+        </Fragment>
       ))}
     </>
   )
 }
+
+const percent = (fraction: number): string => `${fraction * 100}%`

@@ -12,7 +12,8 @@ import { formatDuration } from '../../../runtime/std/index.js'
 import type { MessageRecord } from '../../../runtime/trace/index.js'
 import { lastBurstOf, messagesOfStep, messagesOfSteps } from '../views/index.js'
 import type { DashboardState, Question } from './dashboard-state.js'
-import { formatDisplayTime } from './format-time.js'
+import { formatDisplayTime, withDisplayTimes } from './format-time.js'
+import { symptomQuestions } from './symptom-questions.js'
 import { useThrottled } from './throttled-signal.js'
 import { zoomToFit } from './views/messages/time-range.js'
 
@@ -43,6 +44,13 @@ export function WhyPanel({ dashboard }: { readonly dashboard: DashboardState }) 
     const isCurrent = shown !== undefined && shown.question === dashboard.question.value
     if (isDiagramOpen && isCurrent && !placed.has(shown.question)) showChain(dashboard, shown.answer)
   }, [shown?.question, isDiagramOpen])
+  useEffect(() => {
+    if (shown === undefined || !symptomQuestions.has(shown.question)) return
+    // The side panel scrolls to its top for each new question, after this effect.
+    requestAnimationFrame(() =>
+      document.querySelector('.why > ol > li:last-child')?.scrollIntoView({ block: 'center' })
+    )
+  }, [shown?.question])
   if (shown === undefined) return null
   const { question, answer } = shown
   const close = (): void => {
@@ -62,7 +70,7 @@ export function WhyPanel({ dashboard }: { readonly dashboard: DashboardState }) 
       {answer.waiting.length > 0 && <h3>What it waits for</h3>}
       {answer.waiting.map(({ text, origins }) => (
         <div key={text}>
-          <p>{text}</p>
+          <p>{withDisplayTimes(text, dashboard.displayedUs.value)}</p>
           <Steps dashboard={dashboard} steps={origins} />
         </div>
       ))}
@@ -114,7 +122,7 @@ function StepLine({ dashboard, step }: { readonly dashboard: DashboardState; rea
         onClick={() => showStep(dashboard, step)}
       >
         <time>{formatDisplayTime(step.atUs)}</time>
-        <span>{abbreviateLongWords(step.text)}</span>
+        <span>{abbreviateLongWords(withDisplayTimes(step.text, step.atUs))}</span>
         {step.endedMs !== undefined && (
           <span class="soft">This fault ended after {formatDuration(step.endedMs - step.timeMs)}.</span>
         )}

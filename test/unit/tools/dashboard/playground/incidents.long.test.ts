@@ -34,6 +34,7 @@ t.test('the menu opens an incident at its symptom, with its faults to leave out 
   await page.getByText('so they cannot renew their Leases').waitFor()
   const symptom = page.getByRole('list', { name: 'Problems' }).getByText('controller-manager has no leader')
   await symptom.waitFor()
+  t.notMatch(await page.getByRole('list', { name: 'Problems' }).textContent(), /kubectl/)
 
   await button(page, 'What if not?').click()
   await page.getByText(/only in the original: .*could not call the webhook/).waitFor()
@@ -51,6 +52,52 @@ t.test('the menu opens an incident at its symptom, with its faults to leave out 
   await page.getByRole('link', { name: 'Open it without the fix' }).waitFor()
   await page.goto(`${url}#incident=unknown`)
   await page.getByText('has no incident "unknown"').waitFor()
+  t.strictSame(errors, [])
+})
+
+/** What each incident shows outside its banner when it opens. */
+const symptoms = {
+  'dead-aggregated-api': 'The Namespace stays Terminating',
+  'dead-webhook': 'controller-manager has no leader',
+  'flapping-link': 'There is no leader',
+  'kubelet-gets-old-list': 'had listed it from a stale cache',
+  'nodes-lose-control-plane': 'left the Service without a ready endpoint',
+  'out-of-cpu-storm': 'OutOfcpu',
+  'priority-cascade': 'has no node',
+  'slow-store-costs-lease': 'controller-manager has no leader',
+  'slow-store-disk': 'is the leader of term 2',
+  'statefulset-on-dead-node': "stays Terminating until worker-1's kubelet confirms",
+  'store-out-of-space': 'has raised the alarm NOSPACE'
+}
+
+const isOnScreen = element => {
+  const { left, top, width, height } = element.getBoundingClientRect()
+  return element.contains(document.elementFromPoint(left + width / 2, top + height / 2))
+}
+
+t.test('each incident opens on its symptom, and its twin runs', { ...options, timeout: 900_000 }, async t => {
+  const { page, errors, url } = await openPage(t)
+  for (const { name, link } of incidents.filter(({ link }) => link !== undefined)) {
+    await page.goto('about:blank')
+    await page.goto(url + link)
+    await button(page, /, symptom: /).waitFor()
+    const symptom = page.getByText(symptoms[name]).and(page.locator(':not(.experiment-banner *)')).first()
+    await page.waitForFunction(isOnScreen, await symptom.elementHandle())
+    await page.getByRole('link', { name: 'Open it with the fix' }).click()
+    await button(page, /, outcome: /).waitFor()
+    t.pass(name)
+  }
+  t.strictSame(errors, [])
+})
+
+t.test('the banner stops stating the symptom once the user has acted', options, async t => {
+  const { page, errors, url } = await openPage(t)
+  await page.goto(`${url}#incident=nodes-lose-control-plane`)
+  await page.getByRole('region', { name: 'Why' }).waitFor()
+  await button(page, 'Heal all').click()
+  await button(page, '10×').click()
+  await button(page, /^Back to the symptom at /).waitFor()
+  t.notMatch(await page.getByRole('region', { name: 'Experiment' }).textContent(), /no backend|no ready address/)
   t.strictSame(errors, [])
 })
 

@@ -16,8 +16,8 @@ const percent = (position: number): string => `${(100 * position).toFixed(2)}%`
 
 /** The axis takes the first row of the grid. */
 const firstLine = 2
-/** A narrow picture labels only every other tick if there are more than this. */
-const roomyTicksMax = 6
+/** A narrow picture has room for this many labels on its axis. */
+const narrowLabelsMax = 3
 
 export function FanOutPicture({ dashboard, layout, picture, choose }: PictureProps) {
   const { rows, now } = picture
@@ -25,15 +25,16 @@ export function FanOutPicture({ dashboard, layout, picture, choose }: PicturePro
   const firstEffect = rows.findIndex(({ level }) => level === 'effect')
   // A heading takes one row of the grid before the effects.
   const lineOf = (index: number): number => firstLine + index + (firstEffect >= 0 && index >= firstEffect ? 1 : 0)
+  const labelStep = Math.ceil(axis.ticks.length / narrowLabelsMax)
   const us = dashboard.displayedUs.value
   const hasUnrecorded = rows.some(({ state }) => state === 'unrecorded')
   return (
     <figure>
       <div class="fan-out">
         <div class="axis-title">Time since the commit</div>
-        <div class={axis.ticks.length > roomyTicksMax ? 'axis crowded' : 'axis'}>
-          {axis.ticks.map(({ position, text }) => (
-            <span key={text} style={{ left: percent(position) }}>
+        <div class="axis">
+          {axis.ticks.map(({ position, text }, index) => (
+            <span key={text} class={index % labelStep === 0 ? '' : 'minor'} style={{ left: percent(position) }}>
               {text}
             </span>
           ))}
