@@ -42,7 +42,7 @@ function taskOf({ method, subresource, subject: [resource, metadata] }: ObjectRe
   const owner = method === 'POST' ? controllerOf(object) : undefined
   if (owner !== undefined) {
     const { apiVersion, kind, name } = owner
-    // Of the built-in owners, only a Node has no namespace.
+    // A Node is the only built-in owner of namespaced objects that has no namespace.
     const namespace = kind === 'Node' ? '' : (metadata.namespace ?? '')
     return { object: { apiVersion, kind, metadata: { namespace, name } }, action: `create a new ${resource.kind} for` }
   }

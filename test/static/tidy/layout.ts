@@ -764,6 +764,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/observability/history/cluster',
       'lib/tools/dashboard/playground',
       'lib/tools/study',
+      'lib/kubernetes/feature-gates',
       'lib/kubernetes/topology',
       'lib/hosts/simulator/experiment',
       'actors'

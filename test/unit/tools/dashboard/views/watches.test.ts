@@ -348,8 +348,9 @@ t.test("the view starts with the user's write or the most watched one of the lat
 
 t.test('if an API server lacks only heartbeats, the first of them is shown', t => {
   const renewals = [8, 9, 10].flatMap(revision => written(revision * second, revision, object('Lease', 'leader')))
+  const running = [...base, state(5, api, 'running'), fromStore()]
   const revisionOf = (...records: TraceRecord[]): number =>
-    new Watches(historyFrom([...base, fromStore(), ...renewals, ...records])).interestingAt(20 * second).revision
+    new Watches(historyFrom([...running, ...renewals, ...records])).interestingAt(20 * second).revision
   t.equal(revisionOf(), 7)
   t.equal(revisionOf(network(5 * second, ['c0>c1'])), 8)
   t.end()
