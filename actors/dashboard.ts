@@ -12,16 +12,7 @@ import type { SocketAddress } from '../lib/io/sockets/index.js'
 import { tracePort } from '../lib/io/trace/index.js'
 import { discoverStores, StoreClient } from '../lib/kubernetes/apiserver/index.js'
 import { ApiClient, type ApiRef } from '../lib/kubernetes/client/index.js'
-import {
-  type Actor,
-  ask,
-  type Context,
-  type DeferredReply,
-  type Flow,
-  type Ref,
-  sleep
-} from '../lib/runtime/actor/index.js'
-import type { ActionRecord } from '../lib/runtime/trace/index.js'
+import { type Actor, ask, type Context, type DeferredReply, type Flow, type Ref } from '../lib/runtime/actor/index.js'
 import type { StoreRef } from '../lib/store/storage/index.js'
 import { type ApiEndpoint, bodyBytesMax, ClusterRecorder, DashboardServer } from '../lib/tools/dashboard/live/index.js'
 import type { ApiserverRef } from './apiserver.js'
@@ -32,8 +23,6 @@ export interface DashboardProtocol extends HttpOwner {
   place(): SocketAddress
   /** Registers a single-use ticket. A browser that presents the ticket is redirected to the dashboard. */
   expect(visitor: { readonly ticket: string }): void
-  /** Reports an action that was performed on the cluster, so that the dashboard can display it. */
-  done(action: ActionRecord): void
 }
 
 export interface DashboardArgs {
@@ -60,10 +49,8 @@ interface DashboardState {
 }
 
 const listenTimeoutMs = 5_000
-const controlTimeoutMs = 5_000
 /** A webhook may take 30 s, and its error is worth waiting for. */
 const apiTimeoutMs = 35_000
-const pollIntervalMs = 50
 /** The dashboard has to show a fault while it lasts, so it soon gives up a silent member of the store. */
 const storeTiming = { resendAfterMs: 1_000 }
 const address = '127.0.0.1'
@@ -91,7 +78,6 @@ export const dashboard: Actor<DashboardProtocol, DashboardArgs, DashboardState, 
     const state: DashboardState = { recorder, server, listenAddress: undefined, pendingReplies: [] }
     recorder.poll()
     ctx.run(listen(ctx, state))
-    ctx.run(loadEarlierActions(ctx, state, args.controlSocket))
     return state
   },
   on: {
@@ -102,7 +88,6 @@ export const dashboard: Actor<DashboardProtocol, DashboardArgs, DashboardState, 
       return reply
     },
     expect: (_ctx, { server }, { ticket }) => server.addTicket(ticket),
-    done: (_ctx, { recorder }, action) => recorder.addRecords([action]),
     httpRequest: (_ctx, { server }, request) => server.handleRequest(request),
     httpClosed: (_ctx, { server }, { id }) => server.handleClosed(id),
     httpStalled: () => undefined // The server already waits for each chunk to be consumed before it sends more.
@@ -123,16 +108,4 @@ function* listen(ctx: Context<DashboardProtocol, 'look'>, state: DashboardState)
   state.listenAddress = { address, port: listener.value.port }
   for (const reply of state.pendingReplies.splice(0)) ctx.reply(reply, state.listenAddress)
   ctx.show({ ready: true, pages: 0 })
-}
-
-/** Fetches the actions that were performed on the cluster before this actor started. */
-function* loadEarlierActions(
-  ctx: Context<DashboardProtocol, 'look'>,
-  { recorder }: DashboardState,
-  socket: string
-): Flow<void> {
-  while (!recorder.hasPolled) yield* sleep('monotonic', pollIntervalMs)
-  const call = { socket, method: 'deeds', params: {}, timeoutMs: controlTimeoutMs }
-  const reply = yield* ask(ctx.port(controlPort), controlTimeoutMs, 'request', call)
-  if (reply.ok) recorder.addRecords(reply.value as readonly ActionRecord[])
 }

@@ -23,10 +23,7 @@ export class FaultReportLines {
   next(impact: FaultImpact, isLast: boolean): string[] {
     const { sentences, fromUs, untilUs } = impact
     const fresh = sentences.filter(
-      sentence =>
-        (isLast || sentence.atUs < untilUs - mergeDelayUs) &&
-        !isVerdict(sentence) &&
-        !this.#printed.has(keyOf(sentence))
+      sentence => (isLast || sentence.atUs < untilUs - mergeDelayUs) && !this.#printed.has(keyOf(sentence))
     )
     for (const sentence of fresh) this.#printed.add(keyOf(sentence))
     const width = (process.stdout.columns || widthDefault) - timeWidth - 2
@@ -41,12 +38,6 @@ export class FaultReportLines {
 }
 
 const keyOf = ({ atUs, text }: Sentence): string => `${atUs} ${text}`
-
-/**
- * Detects the event feed's own "healthy" sentence. We drop it in favour of `verdictLines`, which also takes active
- * faults into account.
- */
-const isVerdict = ({ text }: Sentence): boolean => text.startsWith('Everything is healthy')
 
 /**
  * Formats the times until the fault was noticed, a new leader was elected and a write succeeded. A milestone that was
@@ -114,9 +105,7 @@ export function faultReportJson(account: FaultImpact): object {
     clusterFirstWriteAfterMs: clusterAfterMs(write.atUs),
     clusterAllWellAfterMs: clusterAfterMs(recoveredUs),
     clusterWaitedMs: clusterAfterMs(untilUs),
-    story: sentences
-      .filter(sentence => !isVerdict(sentence))
-      .map(({ atUs, text }) => ({ afterMs: afterMs(atUs), clusterAfterMs: clusterAfterMs(atUs), text })),
+    story: sentences.map(({ atUs, text }) => ({ afterMs: afterMs(atUs), clusterAfterMs: clusterAfterMs(atUs), text })),
     problems,
     earlierProblems
   }

@@ -1,14 +1,15 @@
-// Records in the cluster's history when each fault begins and ends, and what it affects in between. A fault is recorded
-// before it has any effect.
+// Records in the cluster's history when each fault begins and ends, and what it affects in between. A fault or a heal
+// is recorded before it has any effect.
 
 import type { LinkCondition } from '../runtime/actor/index.js'
-import type { FaultEffect, FaultEntry, FaultStrength } from '../runtime/trace/index.js'
+import type { ActionEntry, FaultEffect, FaultEntry, FaultStrength } from '../runtime/trace/index.js'
 import { faultKindOf } from './catalogue.js'
 import { emptyConditions, type FaultConditions } from './combined-fault-effects.js'
 import type { AffectedTargets } from './fault-kind-definition.js'
 import type { ActiveFault } from './fault-set.js'
-import { faultRecordOf } from './fault-status-record.js'
+import { type FaultRecord, faultRecordOf } from './fault-status-record.js'
 import type { HostAction } from './injector-backend-interface.js'
+import type { ComponentInfo } from './targets/topology.js'
 
 /** A fault on more links than this is recorded by its first side, as if that were cut off from all machines. */
 const linksMax = 200
@@ -20,20 +21,22 @@ export interface FaultStart {
   readonly staysActive: boolean
   /** The addresses of the actors that the fault kills without keeping them down. */
   readonly killed: readonly string[]
+  readonly components: readonly ComponentInfo[]
 }
 
 export class FaultHistory {
-  readonly #record: (entry: FaultEntry) => void
+  readonly #record: (entry: FaultEntry | ActionEntry) => void
   readonly #recorded = new Map<ActiveFault, { readonly entry: FaultEntry; readonly hit: AffectedTargets }>()
+  readonly #expired = new WeakSet<ActiveFault>()
 
-  constructor(record: (entry: FaultEntry) => void) {
+  constructor(record: (entry: FaultEntry | ActionEntry) => void) {
     this.#record = record
   }
 
-  begin(active: ActiveFault, { actions, killed, staysActive }: FaultStart): void {
+  begin(active: ActiveFault, { actions, killed, staysActive, components }: FaultStart): void {
     const { id, fault, hit } = active
     const targets = [...new Set([...targetsOf(hit), ...killed, ...killedPodsOf(actions)])].slice(0, targetsMax)
-    const text = faultRecordOf(active).sentence
+    const { sentence: text, targets: names } = faultRecordOf(active)
     const conditions = conditionsOf(active)
     const entry: FaultEntry = {
       type: 'fault',
@@ -46,10 +49,28 @@ export class FaultHistory {
       selectors: fault.targets,
       pods: podsOf(hit),
       isInstant: staysActive ? undefined : true,
-      strength: strengthOf(conditions)
+      strength: strengthOf(conditions),
+      leaders: leadersAmong(components, new Set(names))
     }
     this.#recorded.set(active, { entry, hit })
     this.#record(entry)
+  }
+
+  heal({ id, fault, sentence, targets }: FaultRecord): void {
+    this.#record({ type: 'action', id, action: fault.action, text: sentence, targets: targets.slice(0, targetsMax) })
+  }
+
+  /** A fault that failed before it began has no entry. */
+  fail(active: ActiveFault, failure: string): void {
+    const recorded = this.#recorded.get(active)
+    if (recorded === undefined) return
+    const { id, action, text } = recorded.entry
+    this.#record({ type: 'action', id, action, text, targets: [], failure })
+  }
+
+  /** Call this before a fault is ended because its time is up. */
+  expire(active: ActiveFault): void {
+    this.#expired.add(active)
   }
 
   /** Records the faults that have ended or have other targets since the last call. */
@@ -57,7 +78,8 @@ export class FaultHistory {
     for (const [active, { entry, hit }] of this.#recorded) {
       if (!isActive(active)) {
         this.#recorded.delete(active)
-        this.#record({ ...entry, phase: 'ended', targets: [], selectors: undefined, pods: undefined })
+        const isExpired = this.#expired.has(active) || undefined
+        this.#record({ ...entry, phase: 'ended', targets: [], selectors: undefined, pods: undefined, isExpired })
       } else if (active.hit !== hit) {
         this.#recorded.set(active, { entry, hit: active.hit })
         this.#record({
@@ -70,6 +92,13 @@ export class FaultHistory {
       }
     }
   }
+}
+
+function leadersAmong(components: readonly ComponentInfo[], names: ReadonlySet<string>): string[] | undefined {
+  const leaders = components.filter(({ leads, manager }) => leads === true && manager === undefined)
+  const isNamed = (address: string): boolean => names.has(address) || names.has(address.slice(0, address.indexOf('/')))
+  const named = leaders.map(({ address }) => address).filter(isNamed)
+  return named.length === 0 ? undefined : named
 }
 
 const killedPodsOf = (actions: readonly HostAction[]): string[] =>

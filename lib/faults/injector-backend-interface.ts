@@ -1,7 +1,7 @@
 // The interface that a cluster, on threads or in the simulator, implements for the injector.
 
 import type { FloodResults } from '../kubernetes/flood/index.js'
-import type { FaultEntry } from '../runtime/trace/index.js'
+import type { ActionEntry, FaultEntry } from '../runtime/trace/index.js'
 import type { FaultSteps, HostResult } from './await-results-in-generators.js'
 import type { FaultConditions } from './combined-fault-effects.js'
 import type { FaultBase } from './fault.js'
@@ -110,7 +110,7 @@ export interface FaultHost {
   perform(action: HostAction, faultId: string): HostResult<string | ActionReport>
   hitCounts(): HostResult<FaultHitCounts>
   /** Adds an entry to the cluster's history, if it keeps one. */
-  record?(entry: FaultEntry): void
+  record?(entry: FaultEntry | ActionEntry): void
 }
 
 /**

@@ -119,14 +119,14 @@ export class Injector {
     if (faultKindOf(fault).endsFaults === true) return yield* this.#heal(fault, sinceMs, owner)
     const existing = this.#findDuplicate(fault, owner)
     if (existing !== undefined) return existing
-    const { actions, staysActive, killed, ...planned } = yield* this.#plan(fault)
+    const { actions, staysActive, killed, components, ...planned } = yield* this.#plan(fault)
     if (this.#faults.all.length >= activeFaultsMax)
       throw new FaultError(`${activeFaultsMax} faults are active: \`kabuki chaos heal --all\` ends them`)
     return (
       this.#findDuplicate(fault, owner) ??
       (yield* this.#start(
         { id: fault.id ?? this.#nextId(fault), fault, owner, ...planned, sinceMs },
-        { actions, staysActive, killed }
+        { actions, staysActive, killed, components }
       ))
     )
   }
@@ -223,7 +223,8 @@ export class Injector {
     ]
     const killedNames = staysActive ? [] : hit.parts.filter(part => part.kind !== 'machine').map(({ name }) => name)
     const killed = actorsIn(killedNames, topology.parts).map(({ address }) => address)
-    return { hit, holdsComponents: names !== undefined, warnings, actions, staysActive, killed }
+    const start = { actions, staysActive, killed, components: topology.parts }
+    return { hit, holdsComponents: names !== undefined, warnings, ...start }
   }
 
   *#validateActions(actions: readonly HostAction[]): FaultSteps<void> {
@@ -253,6 +254,7 @@ export class Injector {
         ? [{ description: `${id} was ended before it began`, files: [] }]
         : yield* this.#perform(actions, active)
     } catch (error) {
+      this.#history.fail(active, (error as Error).message)
       this.#faults.delete(active)
       yield* this.#applyConditions()
       throw error
@@ -317,7 +319,10 @@ export class Injector {
 
   #scheduleEnd(active: ActiveFault, delayMs: number): void {
     active.untilMs = this.#host.nowMs() + delayMs
-    const cancel = this.#host.after(delayMs, () => this.#end([active]))
+    const cancel = this.#host.after(delayMs, () => {
+      this.#history.expire(active)
+      return this.#end([active])
+    })
     this.#timers.set(active, cancel)
   }
 
@@ -330,15 +335,17 @@ export class Injector {
     yield* this.#validateActions(actions)
     this.#owners.recordEnding(faultsChangedBy(plan, this.#faults.all), fault, owner)
     const id = fault.id ?? `${fault.action}-${this.#count}`
+    const named = faultsToEnd.find(active => active.id === fault.targets[0])
+    const healing = {
+      ...faultRecordOf({ id, fault, hit, holdsComponents: false, sinceMs }),
+      ...(named && { sentence: `You end \`${faultRecordOf(named).text}\`` })
+    }
+    this.#history.heal(healing)
     const paused = pausedPods(this.#faults.all)
     const ended = yield* this.#end(faultsToEnd, remainingOf)
     const warnings = paused.length === 0 ? [] : resumeWarnings(paused, this.#faults.all, this.conditions.parts)
     const descriptions = (yield* this.#perform(actions, { id, fault, owner })).map(({ description }) => description)
-    const endedById = ended.find(entry => entry.id === fault.targets[0])
-    const record = {
-      ...faultRecordOf({ id, fault, hit, holdsComponents: false, warnings, sinceMs }),
-      ...(endedById && { sentence: `You end \`${endedById.text}\`` })
-    }
+    const record = { ...healing, ...(warnings.length > 0 && { warnings }) }
     this.#emit('began', record)
     // `message` already names the links that were healed and the components that were resumed.
     const isInMessage = (entry: FaultRecord): boolean =>

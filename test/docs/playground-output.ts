@@ -6,7 +6,7 @@ import { runSeed as runCluster } from '../../lib/hosts/simulator/node/cluster-se
 import { runSeed as runStore } from '../../lib/hosts/simulator/node/store-seed.js'
 import { buildTopology, defaultClusterConfig, networkedEnvironment } from '../../lib/kubernetes/topology/index.js'
 import { ClusterHistory } from '../../lib/observability/history/cluster/index.js'
-import { Story } from '../../lib/observability/history/story/index.js'
+import { storyOf } from '../../lib/observability/history/story/index.js'
 import {
   Playground,
   playgroundClusterConfig,
@@ -39,15 +39,11 @@ export async function playgroundOutput(text, file) {
   if (typeof link === 'string') throw new Error(link)
   if ('sim' in link) return linesOfSim(link.sim)
   const history = new ClusterHistory()
-  const story = new Story(history)
   const rejections = []
   const options = {
     seed: link.seed,
     script: link.deeds,
-    record: record => {
-      history.add([record])
-      story.add([record])
-    },
+    record: record => history.add([record]),
     onRejected: (_what, reason) => rejections.push(reason)
   }
   const system = file && loadSystem(await importCompiled(compile(file)))
@@ -59,7 +55,7 @@ export async function playgroundOutput(text, file) {
   if (link.view === 'raft') playground.run(openedUs + raftLookaheadUs)
   if (rejections.length > 0) throw new Error(rejections.join(' '))
   const { nowUs } = playground
-  const lines = [...sentencesIn(story), ...messagesIn(history, nowUs), ...objectsIn(history, nowUs)]
+  const lines = [...sentencesIn(history), ...messagesIn(history, nowUs), ...objectsIn(history, nowUs)]
   if (link.view === 'raft') lines.push(...stepsAfter(history, openedUs))
   if (link.view === 'watches') lines.push(...fanOutAt(history, openedUs))
   return lines.sort((a, b) => a.atUs - b.atUs).map(({ atUs, text }) => `${formatMoment(atUs)}  ${text}`)
@@ -79,8 +75,8 @@ function fanOutAt(history, atUs) {
   return texts.map(text => ({ atUs, text }))
 }
 
-const sentencesIn = story =>
-  story.sentences().map(({ atUs, text, after }) => ({ atUs, text: after === '' ? text : `${text}, ${after}` }))
+const sentencesIn = history =>
+  storyOf(history).map(({ atUs, text, after }) => ({ atUs, text: after === '' ? text : `${text}, ${after}` }))
 
 function* stepsAfter(history, us) {
   for (let step = findAdjacentStep(history, us, 1); step !== undefined; step = findAdjacentStep(history, step.atUs, 1))

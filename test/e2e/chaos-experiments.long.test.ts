@@ -37,7 +37,7 @@ steps:
     t.equal(checks[4].detail, 'it did not exit within 1.0s\nslow')
     t.match(readFileSync(junit, 'utf8'), /tests="5" failures="1"/)
     const records = new TraceReader().parseChunk(readFileSync(trace, 'utf8'))
-    t.ok(records.some(record => record.what === 'deed' && record.deed === 'kill'))
+    t.ok(records.some(record => record.what === 'history' && record.entry.action === 'kill'))
 
     const rejected = await kabuki('chaos', 'run', file, '--sim', '--junit', junit)
     t.hasStrict(rejected, { code: 2, stdout: '' })

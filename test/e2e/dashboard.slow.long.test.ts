@@ -103,7 +103,7 @@ t.test('a dashboard client receives cluster events, and can apply manifests and 
   })
   await waitForRecord(
     'the stream reports the kill action',
-    ({ what, targets }) => what === 'deed' && targets[0] === killed.address
+    ({ entry }) => entry?.type === 'fault' && entry.targets[0] === killed.address
   )
   await waitForRecord(
     'the stream reports the new leader',

@@ -41,7 +41,7 @@ t.test(
     t.match(await runNode([command, 'why', '--trace', file]), { stderr: /missing required argument/ })
 
     const records: any[] = new TraceReader().parseChunk(readFileSync(file, 'utf8'))
-    const kill = records.find(({ what }) => what === 'deed')
+    const kill = records.find(({ entry }) => entry?.type === 'fault')
     const unready = records.find(
       ({ key, object }) => key === 'minions/worker-1' && JSON.stringify(object).includes('NodeStatusUnknown')
     )

@@ -4,7 +4,7 @@ import { type ApiClient, resources } from '../../kubernetes/client/index.js'
 import { ask, type Flow, machineOf, type Ref, sleep } from '../../runtime/actor/index.js'
 import { type ClientContext, rootMachine, type SimClient, type World } from '../../runtime/sim/index.js'
 import { unreachable } from '../../runtime/std/index.js'
-import type { FaultEntry } from '../../runtime/trace/index.js'
+import type { ActionEntry, FaultEntry } from '../../runtime/trace/index.js'
 import {
   bootRequestFor,
   type ComponentInfo,
@@ -49,6 +49,8 @@ export interface SimulatedHostOptions {
    * corruption can hit any file of a store member, and a member is not told that its disk has become full.
    */
   readonly isNemesis?: true
+  /** Returns the words in which the history tells the fault that is being injected, unless it uses the fault's own. */
+  readonly sentence?: () => string | undefined
   /** Without it, faults cannot target pods. */
   readonly apiOf?: (ctx: ClientContext) => ApiClient
   /** Tells the injector that a node that is shutting down has terminated its pods. */
@@ -115,9 +117,10 @@ export class SimulatedHost implements FaultHost {
     return schedule(run => this.#options.advancedTime.after(delayMs, run), steps)
   }
 
-  record(entry: FaultEntry): void {
-    const { world, isNemesis } = this.#options
-    world.record(isNemesis === true ? 'nemesis' : `${rootMachine}/main`, entry)
+  record(entry: FaultEntry | ActionEntry): void {
+    const { world, isNemesis, sentence } = this.#options
+    const text = sentence?.() ?? entry.text
+    world.record(isNemesis === true ? 'nemesis' : `${rootMachine}/main`, { ...entry, text })
   }
 
   parts(onlyNode?: string): readonly ComponentInfo[] {

@@ -161,12 +161,9 @@ export class Nemesis {
     return { machines, actors, hasBystanders, leader: this.leader, leaderShare, corruptible }
   }
 
-  #handleEvent({ type, record: { id, fault, text, targets } }: FaultEvent): void {
+  #handleEvent({ type, record: { id, fault } }: FaultEvent): void {
     if (fault.action === 'heal') return
-    const isHarm = type === 'began'
-    if (isHarm && fault.forMs !== undefined) this.#timedFaults.set(id, fault)
+    if (type === 'began' && fault.forMs !== undefined) this.#timedFaults.set(id, fault)
     else this.#timedFaults.delete(id)
-    const description = isHarm ? `fault: ${text}` : `healed: ${text}`
-    this.#world.observerFeed?.reportAction(isHarm ? fault.action : 'heal', description, targets, isHarm)
   }
 }

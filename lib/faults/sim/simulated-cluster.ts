@@ -18,7 +18,7 @@ import {
   type WorldObserver,
   type WorldOptions
 } from '../../runtime/sim/index.js'
-import type { HistoryRecord, TraceRecord } from '../../runtime/trace/index.js'
+import type { HistoryRecord } from '../../runtime/trace/index.js'
 import {
   awaitResult,
   type ComponentInfo,
@@ -27,7 +27,6 @@ import {
   type FaultRecord,
   type FaultSteps,
   type FaultTopology,
-  faultKindOf,
   type Injected,
   Injector,
   NoLeaderError
@@ -67,19 +66,11 @@ export class SimulatedCluster {
   readonly #host: SimulatedHost
   readonly #apiOf: (ctx: ClientContext) => ApiClient
   readonly #spec: SimulatedClusterSpec
-  readonly #observer: WorldObserver | undefined
-  /**
-   * Trace records are buffered here during an injection, so that the observer learns of the fault before its
-   * consequences.
-   */
-  #bufferedRecords: TraceRecord[] | undefined
   #sentenceOverride: string | undefined
   #faultChangedAtMs = Number.NEGATIVE_INFINITY
 
   constructor({ cast: spec, seed, observer, onHistory, onMessage }: SimulatedClusterOptions) {
     const { machines, supervisor, resources } = spec
-    const record = (traceRecord: TraceRecord): void =>
-      void (this.#bufferedRecords?.push(traceRecord) ?? observer?.record(traceRecord))
     const sockets = new SimulatedSockets()
     const world = new World({
       seed,
@@ -91,7 +82,7 @@ export class SimulatedCluster {
       messagePassing,
       onHistory,
       onMessage,
-      observer: observer && { ...observer, record }
+      observer
     })
     this.world = world
     this.#spec = spec
@@ -101,7 +92,6 @@ export class SimulatedCluster {
       .filter(({ actor }) => actor === 'apiserver')
       .map(({ address }) => address as string as ApiRef)
     this.network = sockets.network
-    this.#observer = observer
     this.#client = world.newClient(clientAddress)
     this.#apiOf = ctx =>
       new ApiClient(ctx, { apiservers, failsOver: true, fieldManager: 'kabuki', timeoutMs: apiTimeoutMs })
@@ -112,15 +102,12 @@ export class SimulatedCluster {
       client: this.#client,
       spec,
       apiOf: this.#apiOf,
+      sentence: () => this.#sentenceOverride,
       powerOff: machine => this.injector.powerOff(machine)
     })
     this.injector = new Injector(this.#host)
-    this.injector.listen(({ type, record: { fault, sentence, targets } }) => {
+    this.injector.listen(() => {
       this.#faultChangedAtMs = world.clusterMs
-      const text = this.#sentenceOverride ?? sentence
-      const isHarm = faultKindOf(fault).endsFaults !== true
-      if (type === 'began')
-        observer?.record({ what: 'deed', atUs: world.timeline.nowUs, deed: fault.action, text, targets, isHarm })
     })
     spec.watch?.(world, this.injector)
   }
@@ -147,7 +134,7 @@ export class SimulatedCluster {
 
   /**
    * Injects a fault, given in any form that `readFault` accepts. It completes immediately unless it needs a request,
-   * such as listing pods. `sentence` replaces the description that the observer receives.
+   * such as listing pods. `sentence` replaces the description that the history gets.
    */
   inject(fault: unknown, sentence?: string, owner?: string): PendingResult<FaultOutcome> {
     const rejection = this.#spec.rejectionOf?.(String((fault as { readonly action?: unknown } | undefined)?.action))
@@ -156,7 +143,6 @@ export class SimulatedCluster {
     const pending: PendingResult<FaultOutcome> = { done: false, value: undefined }
     const startedMs = this.world.nowMs
     const attempt = (): void => {
-      this.#bufferedRecords = []
       this.#sentenceOverride = sentence
       runSteps(this.injector.inject(fault, owner), outcome => {
         if (outcome instanceof NoLeaderError && this.world.nowMs < startedMs + outcome.waitMs)
@@ -173,10 +159,7 @@ export class SimulatedCluster {
                 ...(outcome.warnings && { warnings: outcome.warnings })
               }
       })
-      const records = this.#bufferedRecords
-      this.#bufferedRecords = undefined
       this.#sentenceOverride = undefined
-      for (const record of records) this.#observer?.record(record)
     }
     attempt()
     return pending

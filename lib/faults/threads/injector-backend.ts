@@ -2,7 +2,7 @@
 // Kubernetes.
 
 import { networkFaultsOf, type Scheduler, setDiskConditions } from '../../runtime/threads/index.js'
-import type { FaultEntry } from '../../runtime/trace/index.js'
+import type { ActionEntry, FaultEntry } from '../../runtime/trace/index.js'
 import {
   type ActionReport,
   emptyConditions,
@@ -120,7 +120,7 @@ export class ThreadsHost implements FaultHost {
     throw needsClusterError(action)
   }
 
-  record(entry: FaultEntry): void {
+  record(entry: FaultEntry | ActionEntry): void {
     this.#runtime.record(entry, 'faults')
   }
 

@@ -25,7 +25,8 @@ export interface TraceProtocol {
   nextHistory(): HistoryUpdate
   /**
    * Returns the entries that the history still has among its first `count`. From before `sinceUs` it returns only the
-   * faults, which may still be active. With a `sinceUs` of Infinity, the cost does not depend on the cluster's age.
+   * actions and the faults, which may still be active. With a `sinceUs` of Infinity, the cost does not depend on the
+   * cluster's age.
    */
   pastHistory(query: { readonly count: number; readonly sinceUs: number }): readonly HistoryRecord[]
   /**

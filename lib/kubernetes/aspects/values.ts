@@ -13,6 +13,7 @@ import type {
   Lease,
   Node,
   Pod,
+  ReplicaSet,
   Service,
   StatefulSet,
   Taint
@@ -46,9 +47,10 @@ const addKindValues = new Map<string, (values: Values, object: never) => void>([
   ['Pod', addPodValues],
   ['Node', addNodeValues],
   ['Service', addServiceValues],
-  ['Deployment.apps', (values, { spec }: Deployment) => setNumber(values, 'historyLimit', spec.revisionHistoryLimit)],
+  ['Deployment.apps', addDeploymentValues],
+  ['ReplicaSet.apps', addReplicaValues],
   ['StatefulSet.apps', addStatefulSetValues],
-  ['DaemonSet.apps', (values, { spec }: DaemonSet) => setText(values, 'updateStrategy', spec.updateStrategy?.type)],
+  ['DaemonSet.apps', addDaemonSetValues],
   ['Job.batch', addJobValues],
   ['CronJob.batch', (values, { spec }: CronJob) => setText(values, 'schedule', spec.schedule)],
   ['Lease.coordination.k8s.io', (values, { spec }: Lease) => setText(values, 'holder', spec?.holderIdentity)],
@@ -84,7 +86,35 @@ function setNumber(values: Values, name: string, value: number | undefined): voi
   if (value !== undefined) values[name] = String(value)
 }
 
-function addStatefulSetValues(values: Values, { spec }: StatefulSet): void {
+function addDeploymentValues(values: Values, deployment: Deployment): void {
+  setNumber(values, 'historyLimit', deployment.spec.revisionHistoryLimit)
+  addReplicaValues(values, deployment, deployment.status?.updatedReplicas ?? 0)
+}
+
+/** A workload is `settled` if its controller has seen its spec, and exactly the wanted pods exist and are ready. */
+function addReplicaValues(values: Values, workload: Deployment | ReplicaSet | StatefulSet, updated?: number): void {
+  const wanted = workload.spec.replicas ?? 1
+  const { replicas = 0, readyReplicas = 0 } = workload.status ?? {}
+  setNumber(values, 'readyPods', readyReplicas)
+  const counts = [replicas, readyReplicas, updated ?? wanted]
+  if (isObserved(workload) && counts.every(count => count === wanted)) values.settled = 'true'
+}
+
+function addDaemonSetValues(values: Values, set: DaemonSet): void {
+  const { desiredNumberScheduled: wanted = 0, numberReady = 0, updatedNumberScheduled = 0 } = set.status ?? {}
+  const strategy = set.spec.updateStrategy?.type
+  setText(values, 'updateStrategy', strategy)
+  setNumber(values, 'wantedPods', wanted)
+  setNumber(values, 'readyPods', numberReady)
+  const isUpdated = strategy === 'OnDelete' || updatedNumberScheduled === wanted
+  if (isObserved(set) && isUpdated && numberReady === wanted) values.settled = 'true'
+}
+
+const isObserved = ({ metadata, status }: DaemonSet | Deployment | ReplicaSet | StatefulSet): boolean =>
+  status?.observedGeneration === metadata.generation
+
+function addStatefulSetValues(values: Values, set: StatefulSet): void {
+  const { spec, status } = set
   const { type, rollingUpdate } = spec.updateStrategy ?? {}
   setText(
     values,
@@ -92,6 +122,8 @@ function addStatefulSetValues(values: Values, { spec }: StatefulSet): void {
     rollingUpdate?.partition === undefined ? type : `${type} with partition ${rollingUpdate.partition}`
   )
   setNumber(values, 'firstOrdinal', spec.ordinals?.start)
+  const updatesAll = type !== 'OnDelete' && (rollingUpdate?.partition ?? 0) === 0
+  addReplicaValues(values, set, updatesAll ? (status?.updatedReplicas ?? 0) : undefined)
 }
 
 function addJobValues(values: Values, { spec, status }: Job): void {
@@ -121,6 +153,19 @@ function addPodValues(values: Values, { metadata, spec, status }: Pod): void {
   for (const { restartCount } of status?.initContainerStatuses ?? []) restarts += restartCount ?? 0
   for (const { restartCount } of status?.containerStatuses ?? []) restarts += restartCount ?? 0
   if (restarts > 0) values.restarts = String(restarts)
+  setText(values, 'problem', problemOf(status))
+}
+
+const startupReasons = new Set([undefined, 'ContainerCreating', 'PodInitializing'])
+
+/** Returns the reason that Kubernetes gives for a pod that cannot run. */
+function problemOf(status: Pod['status']): string | undefined {
+  if (status?.phase === 'Failed' && status.reason !== undefined) return status.reason
+  for (const { state } of [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]) {
+    if (!startupReasons.has(state?.waiting?.reason)) return state?.waiting?.reason
+    if ((state?.terminated?.exitCode ?? 0) !== 0) return `exited with ${state?.terminated?.exitCode}`
+  }
+  return findCondition(status?.conditions, 'PodScheduled')?.reason === 'Unschedulable' ? 'Unschedulable' : undefined
 }
 
 function addNodeValues(values: Values, { spec }: Node): void {

@@ -190,10 +190,6 @@ export class ObserverFeed {
     })
   }
 
-  reportAction(action: string, text: string, targets: readonly string[], isHarm: boolean, atUs = this.#nowUs): void {
-    this.#observer.record({ what: 'deed', atUs, deed: action, text, targets, isHarm })
-  }
-
   /** Reports which actors are paused and which links are cut or slow. Call this after a fault starts or ends. */
   reportFaultState(): void {
     for (const { address, state } of [...this.#actors.values()]) {

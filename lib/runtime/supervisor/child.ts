@@ -38,6 +38,8 @@ export class Child {
   #spec: ChildSpec
   #state: 'up' | 'down' | 'given up' = 'down'
   #upSinceMs = 0
+  /** The time of the last start on the cluster's clock, by which the history is searched. */
+  #startedClusterMs: number | undefined
   #diedAtMs: number | undefined
   #startAtMs: number
   #deaths: CrashHistory = emptyCrashHistory
@@ -80,6 +82,8 @@ export class Child {
   start(definition: AnyActor, faults: unknown, boot: BootMode | undefined): void {
     this.#state = 'up'
     this.#upSinceMs = this.#ctx.nowMs
+    this.#recordEvent(this.#startedClusterMs === undefined ? 'started' : 'restarted')
+    this.#startedClusterMs = this.#ctx.clusterMs
     const { address, thread } = this.#spec
     this.#ctx.spawn(address, definition as never, this.#argsWith(faults, boot), { thread })
   }
@@ -95,6 +99,7 @@ export class Child {
   recordDeath(policy: RestartPolicy, reason: string): boolean {
     const ctx = this.#ctx
     const { deaths, verdict } = decideRestart(policy, this.#deaths, this.#upSinceMs, ctx.nowMs, ctx.random())
+    this.#recordEvent('exited', reason)
     this.#isShuttingDown = false
     this.#deaths = deaths
     this.#lastDeath = reason
@@ -164,6 +169,14 @@ export class Child {
   /** Releases some of this child's own children, or all of them if `addresses` is undefined. */
   releaseNested(addresses: readonly string[] | undefined): void {
     this.#setHeldNested(addresses === undefined ? [] : this.#heldNested.filter(address => !addresses.includes(address)))
+  }
+
+  /** An exit and the restart after it have the same cause: the fault that has stopped the child. */
+  #recordEvent(event: 'started' | 'restarted' | 'exited', reason?: string): void {
+    const { address } = this.#spec
+    const withinMs = Math.ceil(this.#ctx.clusterMs - (this.#startedClusterMs ?? 0))
+    const causes = event === 'started' ? undefined : [{ type: 'exit', address, withinMs } as const]
+    this.#ctx.record({ type: 'component', component: address, event, reason, causes })
   }
 
   #scheduleStart(earliestMs: number): void {

@@ -9,8 +9,11 @@ import { decodeMessageBatch, isNumber, isTime } from './message-batch.js'
 import type { TraceHeader, TraceRecord } from './record.js'
 import { redactRecord } from './redaction/records.js'
 
-/** Version 2 has no history or calls records, and version 1 also has no lines with batches of messages. */
-export const traceVersion = 3
+/**
+ * Version 3 has no snapshot records, and its history has no actions or components. Version 2 has no history or calls
+ * records, and version 1 also has no lines with batches of messages.
+ */
+export const traceVersion = 4
 
 /** People share traces, so the line omits what is private. */
 export const formatTraceLine = (record: TraceHeader | TraceRecord): string =>
@@ -52,6 +55,7 @@ const recordSchemas: Readonly<Record<Exclude<TraceRecord['what'], 'detail'>, Rea
   deed: { deed: 'string', text: 'string', targets: 'texts', isHarm: 'boolean' },
   verdict: { guarantee: 'string', excerpt: 'string' },
   watch: { from: 'string', to: 'string', text: 'string', revision: 'number' },
+  snapshot: {},
   gap: { sinceUs: 'time', messages: 'number' },
   calls: {
     probe: 'string',

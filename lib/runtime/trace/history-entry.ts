@@ -208,6 +208,33 @@ export interface FaultEntry {
   readonly isInstant?: true | undefined
   /** How strong a fault of a link, disk or clock is. Releases before 0.8.0 did not record it. */
   readonly strength?: FaultStrength | undefined
+  /** The components that were leaders when the fault began, among its targets or on its machines. */
+  readonly leaders?: readonly string[] | undefined
+  /** Set if the fault has ended because its time was up. */
+  readonly isExpired?: true | undefined
+}
+
+/** Something that was done to the cluster from outside and is not a fault of the catalogue, such as a heal. */
+export interface ActionEntry {
+  readonly type: 'action'
+  readonly id: string
+  readonly action: string
+  /** A sentence such as `You scale web to 3`. */
+  readonly text: string
+  /** The affected machines, actors or keys of objects. */
+  readonly targets: readonly string[]
+  readonly isHarm?: true | undefined
+  /** If set, this entry says that the earlier action or fault with this ID has failed. The reason may be empty. */
+  readonly failure?: string | undefined
+}
+
+/** A change in the life of a component. Its supervisor records the first three, and a store member the others. */
+export interface ComponentEntry {
+  readonly type: 'component'
+  readonly component: string
+  readonly event: 'started' | 'restarted' | 'exited' | 'lost leader' | 'log damaged' | 'rejoined'
+  readonly reason?: string | undefined
+  readonly causes?: readonly Cause[] | undefined
 }
 
 export interface FaultStrength {
@@ -243,7 +270,16 @@ export interface DropEntry {
   readonly to: string
 }
 
-export type HistoryEntry = WriteEntry | DecisionEntry | HoldEntry | FaultEntry | FaultHitEntry | StallEntry | DropEntry
+export type HistoryEntry =
+  | WriteEntry
+  | DecisionEntry
+  | HoldEntry
+  | FaultEntry
+  | ActionEntry
+  | ComponentEntry
+  | FaultHitEntry
+  | StallEntry
+  | DropEntry
 
 /** Each tier has its own limit, so that heartbeats cannot push out changes, and changes cannot push out faults. */
 export type HistoryTier = 'faults' | 'changes' | 'routine'

@@ -89,8 +89,11 @@ const entryChecks: Readonly<Record<HistoryEntry['type'], Check>> = {
     targets: isTexts,
     selectors: optional(isTexts),
     pods: optional(isTexts),
+    leaders: optional(isTexts),
     strength: optional(shape({ delayMs: isNumber, failShare: isNumber, rate: isNumber, offsetMs: optional(isNumber) }))
   }),
+  action: shape({ id: isText, action: isText, text: isText, targets: isTexts, failure: isOptionalText }),
+  component: shape({ component: isText, event: isText, reason: isOptionalText, causes: optional(isCauses) }),
   hit: shape({ id: isText, client: isText }),
   stall: shape({ client: isText, resource: isText, causes: isCauses }),
   drop: shape({ to: isText })

@@ -5,9 +5,11 @@
 export { readClockMs, thinClockRecords } from './clock-records.js'
 export { formatTraceLine, TraceError, TraceReader, traceVersion } from './file-format.js'
 export type {
+  ActionEntry,
   Attribution,
   CacheCause,
   Cause,
+  ComponentEntry,
   DecisionEntry,
   FaultEffect,
   FaultEntry,
@@ -37,6 +39,7 @@ export type {
   NetworkRecord,
   NoteRecord,
   ObjectRecord,
+  SnapshotRecord,
   TracedObject,
   TraceHeader,
   TraceRecord,

@@ -18,6 +18,7 @@ export type TraceRecord =
   | ActionRecord
   | VerdictRecord
   | WatchRecord
+  | SnapshotRecord
   | GapRecord
   | CallsRecord
   | HistoryRecord
@@ -152,7 +153,7 @@ export interface LoadRecord {
   readonly heapBytes: number
 }
 
-/** A deliberate action on the cluster. */
+/** A deliberate action on the cluster, in a trace whose history has no entry for it. */
 export interface ActionRecord {
   readonly what: 'deed'
   readonly atUs: number
@@ -189,6 +190,12 @@ export interface WatchRecord {
   readonly revision: number
   /** Identifies the consumer's stream, as in message records. Only a watch between actors has one. */
   readonly stream?: number
+}
+
+/** Says that the states of actors, objects and the network are complete only from this moment on. */
+export interface SnapshotRecord {
+  readonly what: 'snapshot'
+  readonly atUs: number
 }
 
 /** Marks a period, from `sinceUs` to `atUs`, whose messages were dropped from the trace. */

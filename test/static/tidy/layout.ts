@@ -619,7 +619,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
 
-  'lib/tools/dashboard/actions': { imports: ['lib/faults', 'lib/kubernetes/names'] },
+  'lib/tools/dashboard/actions': { imports: ['lib/faults', 'lib/kubernetes/names'], types: ['lib/runtime/trace'] },
   'lib/tools/dashboard/manifests': {
     imports: [
       ...base,
@@ -800,7 +800,13 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/kubernetes/topology',
       'lib/observability/monitoring'
     ],
-    types: ['lib/runtime/trace', 'lib/store/storage', ...of('kubernetes', 'kinds client apiserver kubelet'), 'actors'],
+    types: [
+      'lib/runtime/trace',
+      'lib/store/storage',
+      'lib/observability/history/story',
+      ...of('kubernetes', 'kinds client apiserver kubelet'),
+      'actors'
+    ],
     parts:
       'format-shell-command bundle-urls socket-lock loopback-ranges free-port data-dir added-controllers saved-host-program-images read-cluster-metadata reserve-directory-addresses-and-ports pki cluster-options members start root-api-client faults control kabuki-api-objects backup'.split(
         ' '

@@ -74,7 +74,7 @@ export class ExperimentPlayground extends ScriptedWorld {
     this.#outline = { question: experiment.question }
     this.cluster = host.cluster
     const inject = (fault: Fault): PendingResult<FaultOutcome> => host.injectNow(fault)
-    this.#target = { cluster: host.cluster, objects: host.objectRecorder, raft, record: options.record, inject }
+    this.#target = { cluster: host.cluster, objects: host.objectRecorder, raft, inject }
   }
 
   override get experiment(): ExperimentOutline {

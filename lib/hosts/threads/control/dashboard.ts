@@ -1,13 +1,11 @@
-// Starts the dashboard, issues its access tokens, and sends it the log of injected faults.
+// Starts the dashboard, and issues its access tokens.
 
 import { createHmac } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { nanoid } from 'nanoid'
 import type { DashboardProtocol, SupervisorProtocol } from '../../../../actors/catalog.js'
-import type { FaultRecord } from '../../../faults/index.js'
 import { dashboard as dashboardAddress, rootSupervisor } from '../../../kubernetes/topology/index.js'
 import type { Ref } from '../../../runtime/actor/index.js'
-import type { ActionRecord } from '../../../runtime/trace/index.js'
 import type { Pki } from '../pki/pki.js'
 import type { ClusterInfo } from '../read-only-cluster-views.js'
 
@@ -48,40 +46,4 @@ export async function openDashboard({ runtime, dashboardUrl }: ClusterInfo): Pro
   throw new Error(
     `the dashboard has not started after ${startTimeoutMs / 1000} s: \`kabuki status --all\` shows the state of ${dashboard}`
   )
-}
-
-export interface LoggedAction {
-  readonly record: FaultRecord
-  readonly action: ActionRecord
-}
-
-const actionsMax = 100
-
-/** A log of the recent faults and heals from all clients, so that a dashboard that connects later still sees them. */
-export class ActionLog {
-  readonly #actions: LoggedAction[] = []
-  #hasSubscriber = false
-  /** Called after each action is added. */
-  onAdded: ((logged: LoggedAction) => void) | undefined
-
-  add({ runtime }: ClusterInfo, record: FaultRecord, isHarm: boolean): void {
-    const { fault, sentence: text, targets, sinceMs } = record
-    // We subtract an extra millisecond, because the wall clock is only that precise and a fault must not appear after
-    // its effects.
-    const atUs = Math.max(0, Math.round((runtime.archive?.nowUs() ?? 0) - (Date.now() - sinceMs + 1) * 1000))
-    const logged: LoggedAction = { record, action: { what: 'deed', atUs, deed: fault.action, text, targets, isHarm } }
-    if (this.#actions.push(logged) > actionsMax) this.#actions.shift()
-    if (this.#hasSubscriber) void runtime.call(dashboard, callTimeoutMs, 'done', logged.action)
-    this.onAdded?.(logged)
-  }
-
-  latest(id: string): LoggedAction | undefined {
-    return this.#actions.findLast(({ record }) => record.id === id)
-  }
-
-  /** Returns the logged actions. After the first call, new actions are also pushed to the dashboard. */
-  all(): readonly ActionRecord[] {
-    this.#hasSubscriber = true
-    return this.#actions.map(({ action }) => action)
-  }
 }

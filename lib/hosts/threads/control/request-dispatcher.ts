@@ -109,8 +109,6 @@ export async function handleControlRequest(
       return (await cluster.objects()).handleRequest(params as KabukiApiRequest)
     case 'page':
       return openDashboard(cluster)
-    case 'deeds':
-      return cluster.actions.all()
     case 'remember':
       cluster.baseline = await captureBaseline(cluster)
       return {}

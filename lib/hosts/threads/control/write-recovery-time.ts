@@ -9,15 +9,15 @@ import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { affectsWritePath, writeDelayMs } from '../../../faults/index.js'
 import type { ApiRule } from '../../../kubernetes/apiserver/index.js'
-import type { ActionRecord } from '../../../runtime/trace/index.js'
+import type { RequestedAction } from '../../../observability/history/story/index.js'
 import { ApiConnection, readAdminCredentials, toolHeaders } from '../../../tools/chaos/runner/index.js'
 import type { FaultDriver } from '../faults/fault-injector-driver.js'
 import type { ClusterInfo } from '../read-only-cluster-views.js'
 import { formatApiTime } from '../root-api-client.js'
-import type { ActionLog, LoggedAction } from './dashboard.js'
+import type { ActionLog, LoggedAction } from './action-log.js'
 
 export interface FirstWrite {
-  readonly action: ActionRecord
+  readonly action: RequestedAction
   /** Whether the fault affects a component that every write passes through. */
   readonly isAffected: boolean
   /** The time at which the API acknowledged the write, on the clock that trace records use. */

@@ -17,7 +17,7 @@ import {
   type TopologyQuery
 } from '../../../faults/index.js'
 import { runSteps } from '../../../faults/threads/index.js'
-import type { ActionLog } from '../control/dashboard.js'
+import type { ActionLog } from '../control/action-log.js'
 import type { ClusterInfo } from '../read-only-cluster-views.js'
 import { ClusterFaultHost } from './apply-kubernetes-faults.js'
 import { watchBypasses } from './pod-traffic-faults.js'

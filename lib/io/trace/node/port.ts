@@ -55,7 +55,9 @@ export const createTracePort =
         pastHistory(_ctx, _state, { count, sinceUs }) {
           const tier = Number.isFinite(sinceUs) ? undefined : 'faults'
           const records = newHistoryReader()?.read(count, tier) ?? []
-          return records.filter(({ atUs, entry }) => atUs >= sinceUs || entry.type === 'fault')
+          return records.filter(
+            ({ atUs, entry }) => atUs >= sinceUs || entry.type === 'fault' || entry.type === 'action'
+          )
         },
         watch(_ctx, state, { isWatched }) {
           state.isWatched = isWatched

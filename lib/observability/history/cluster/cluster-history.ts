@@ -2,7 +2,8 @@
 //
 // Records may arrive in any order, and queries behave as if they had arrived in time order. The history keeps at most
 // `messagesMax` messages, `eventsMax` events and `statesMax` past states, and drops the oldest first. Everything except
-// messages is complete from `sinceUs` on. Dropped messages are replaced by a gap record that counts them.
+// messages is complete from `sinceUs` on, and `causes` reaches further back. Dropped messages are replaced by a gap
+// record that counts them.
 
 import type {
   ActionRecord,
@@ -10,6 +11,7 @@ import type {
   CallsRecord,
   DetailRecord,
   GapRecord,
+  HistoryRecord,
   LoadRecord,
   MessageRecord,
   NetworkRecord,
@@ -20,6 +22,7 @@ import type {
   VerdictRecord,
   WatchRecord
 } from '../../../runtime/trace/index.js'
+import { actionOfEntry, entryOfAction } from './actions.js'
 import { ClusterTime } from './cluster-time.js'
 import { RecordedCauses } from './recorded-causes.js'
 import { countUpTo, VersionedMap } from './versioned-map.js'
@@ -123,6 +126,17 @@ export class ClusterHistory {
     this.advanceTo(other.untilUs)
     this.changeCount++
     this.rewriteCount++
+  }
+
+  /** Exchanges the contents of two histories. */
+  swapWith(other: ClusterHistory): void {
+    const own = new ClusterHistory()
+    own.replaceWith(this)
+    // A replaced history keeps its end if that is later.
+    this.untilUs = 0
+    this.replaceWith(other)
+    other.untilUs = 0
+    other.replaceWith(own)
   }
 
   /** Returns a history with the same records, which changes independently of this one. */
@@ -293,7 +307,11 @@ export class ClusterHistory {
       case 'load':
         return this.#loads.set(record.thread, record)
       case 'history':
-        return this.causes.add(record)
+        return this.#addEntry(record)
+      case 'deed':
+        return this.#addEntry(entryOfAction(record, this.time.msAt(record.atUs)))
+      case 'snapshot':
+        return this.startAt(Math.max(this.sinceUs, record.atUs))
       case 'gap':
         return insertByTime(this.gaps, record)
       case 'calls':
@@ -301,6 +319,12 @@ export class ClusterHistory {
       default:
         return insertByTime(this.events, record)
     }
+  }
+
+  #addEntry(record: HistoryRecord): void {
+    this.causes.add(record)
+    const action = actionOfEntry(record)
+    if (action !== undefined) insertByTime(this.events, action)
   }
 
   /**

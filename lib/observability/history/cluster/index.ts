@@ -1,5 +1,6 @@
 // Stores what happened in a cluster, and returns its state at any moment.
 
+export { withoutRepeatedFaults } from './actions.js'
 export { ClusterHistory, type EventRecord } from './cluster-history.js'
 export { type ClockAdvance, ClusterTime } from './cluster-time.js'
 export { decodeStoreEvent, ObjectRecorder } from './decode-store-events.js'

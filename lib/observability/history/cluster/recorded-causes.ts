@@ -11,7 +11,7 @@ export const entriesMax: Readonly<Record<HistoryTier, number>> = { faults: 8_000
 const evictionFraction = 0.25
 
 export function tierOf(entry: HistoryEntry): HistoryTier {
-  if (entry.type === 'fault') return 'faults'
+  if (entry.type === 'fault' || entry.type === 'action') return 'faults'
   if (entry.type === 'stall' || entry.type === 'drop') return 'routine'
   if (entry.type !== 'write') return 'changes'
   const isRenewal = entry.resource === 'leases' && entry.changes.length === 0
@@ -24,7 +24,7 @@ export class RecordedCauses {
   #records: HistoryRecord[] = []
   #counts = { faults: 0, changes: 0, routine: 0 }
   #lastUs = 0
-  /** The index is built only for a question, and is kept until the next record arrives. */
+  /** The index is built at the first question. It then grows with the records, until some of them are discarded. */
   #index: History | undefined
 
   get records(): readonly HistoryRecord[] {
@@ -56,7 +56,7 @@ export class RecordedCauses {
     this.#records.push(record)
     this.#counts[tier]++
     this.#lastUs = Math.max(this.#lastUs, record.atUs)
-    this.#index = undefined
+    this.#index?.append(record)
   }
 
   #keep(isKept: (record: HistoryRecord) => boolean): void {

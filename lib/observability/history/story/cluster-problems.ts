@@ -10,6 +10,8 @@ import {
   selectProblems,
   worstHealthOf
 } from '../../../kubernetes/health/index.js'
+import { findCondition } from '../../../kubernetes/object/index.js'
+import type { TracedObject } from '../../../runtime/trace/index.js'
 import type { ClusterHistory } from '../cluster/index.js'
 import { isRemovalReason } from './leaders.js'
 import { isOutsideCluster, machineOf } from './wording.js'
@@ -47,3 +49,6 @@ function reportedProblemsAt(history: ClusterHistory, us: number): Problem[] {
     objects: history.objectRecordsAt(us)
   })
 }
+
+export const isNodeReady = ({ status }: TracedObject): boolean =>
+  Array.isArray(status?.conditions) && findCondition(status.conditions, 'Ready')?.status === 'True'

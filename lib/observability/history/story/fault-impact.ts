@@ -5,13 +5,17 @@ import type { Problem } from '../../../kubernetes/health/index.js'
 import { claimsLeadership } from '../../../kubernetes/health/index.js'
 import type { ActionRecord, ActorRecord, TraceRecord } from '../../../runtime/trace/index.js'
 import { ClusterHistory, type ClusterTime } from '../cluster/index.js'
-import type { Step } from '../why/index.js'
+import type { Recorded, Step } from '../why/index.js'
 import { problemsAt } from './cluster-problems.js'
-import { findFault } from './event-causes.js'
-import { targetIncludes } from './narrator.js'
-import type { StoryEvent } from './notable-changes.js'
-import type { Sentence } from './sentence-merging.js'
-import { Story } from './story.js'
+import type { Sentence } from './sentence.js'
+import { storyOf } from './story.js'
+import { stepsBehind } from './why.js'
+import { machineOf } from './wording.js'
+
+/** A fault or a heal, with the time at which it was requested. */
+export interface RequestedAction extends Omit<ActionRecord, 'what' | 'text'> {
+  readonly id: string
+}
 
 /** The result of trying to write through the API after a fault. */
 interface WriteProbe {
@@ -59,22 +63,17 @@ const settleUs = 1_500_000
  * long.
  */
 const writeWaitUs = 10_000_000
-const electionEvents: ReadonlySet<StoryEvent['what']> = new Set(['orphaned', 'leads'])
-const podLossEvents: ReadonlySet<StoryEvent['what']> = new Set(['lacking', 'failing', 'givenUp'])
-/** These faults make their targets exit, so such an exit is not a reaction. */
-const stoppingActions = new Set(['kill', 'stop', 'shutdown', 'terminate', 'crash', 'corrupt-disk'])
 const podActors = new Set(['kubelet', 'containers', 'shim', 'simulated-shim', 'container', 'runc'])
 
 export class FaultImpactTracker {
   /** The cluster history, without messages. */
   readonly history = new ClusterHistory()
-  readonly #story = new Story(this.history)
   readonly #changeTimes: number[] = [] // The moments at which the cluster's health may have changed.
+  readonly #stepsCache = new WeakMap<Sentence, readonly Step[]>()
   readonly #problemsCache = new Map<number, readonly Problem[]>()
 
   add(records: readonly TraceRecord[]): void {
     this.history.add(records.filter(({ what }) => what !== 'message'))
-    this.#story.add(records)
     const changedUs = records.filter(isChange).reduce((us, { atUs }) => Math.min(us, atUs), Number.POSITIVE_INFINITY)
     for (const us of this.#problemsCache.keys()) if (us >= changedUs) this.#problemsCache.delete(us)
     for (const record of records) {
@@ -85,37 +84,35 @@ export class FaultImpactTracker {
 
   /** `endUs` is when the fault ended, or undefined while it is active. Records after `knownUs` may be missing. */
   impactOf(
-    action: ActionRecord,
+    action: RequestedAction,
     endUs: number | undefined,
     write: WriteProbe,
     knownUs = this.history.untilUs
   ): FaultImpact {
-    const { atUs: fromUs, isHarm } = action
+    const { isHarm } = action
+    const story = storyOf(this.history)
+    const start = story.find(({ atUs, records }) => atUs >= action.atUs && records.some(hasId(action.id)))
+    const fromUs = start?.atUs ?? action.atUs
     const untilUs = Math.max(fromUs, knownUs)
     const { mayElect, affectsPods, addresses } = faultScopeOf(action, this.history.actorsAt(fromUs - 1), write)
-    const givesUp = (event: StoryEvent): boolean => {
-      if (event.what !== 'deposed' && event.what !== 'died') return false
-      return addresses.has(event.address) ? !stoppingActions.has(action.deed) : event.what === 'deposed'
-    }
     // Missing pods count as a reaction only if the fault affects pods, because workloads in a busy cluster lack pods
     // all the time.
-    const isReaction = (event: StoryEvent): boolean =>
-      electionEvents.has(event.what) ||
-      givesUp(event) ||
-      (event.what === 'node' && !event.isReady && !event.isNew) ||
-      (affectsPods && podLossEvents.has(event.what))
-    const eventsSince = this.#story.events().filter(({ atUs }) => atUs >= fromUs)
-    const isRelated = (event: StoryEvent): boolean => !isHarm || !this.#hasOtherCause(event, action)
-    const reactions = eventsSince.filter(isReaction)
-    const leaders = eventsSince.filter(event => event.what === 'leads').filter(isRelated)
-    const elected = leaders.find(({ actor }) => actor === 'store')
+    const isReaction = ({ reaction, subject }: Sentence): boolean => {
+      if (reaction === 'exit') return addresses.has(subject)
+      return reaction === 'lost pod' ? affectsPods : reaction !== undefined
+    }
+    const sentences = story.filter(({ atUs }) => atUs >= fromUs)
+    const isRelated = (sentence: Sentence): boolean => !isHarm || !this.#hasOtherCause(sentence, action.id, fromUs)
+    const reactions = sentences.filter(isReaction)
+    const leaders = sentences.filter(({ reaction }) => reaction === 'new leader').filter(isRelated)
+    const leader = leaders.find(({ subject }) => subject.endsWith('/store')) ?? leaders[0]
     // Recovery from a fault ignores the problems that existed before it. After a heal, all problems must be resolved.
     const earlier = new Set(isHarm ? this.#problemsAt(fromUs - 1).map(keyOf) : [])
     const isNew = (problem: Problem): boolean => !earlier.has(keyOf(problem))
     const problems = this.#problemsAt(untilUs)
     const lacksWrite = write.isAffected && write.atUs === undefined
     const faultEndUs =
-      endUs === undefined || lacksWrite ? undefined : Math.max(endUs, write.isAffected ? (write.atUs ?? 0) : 0)
+      endUs === undefined || lacksWrite ? undefined : Math.max(fromUs, endUs, write.isAffected ? (write.atUs ?? 0) : 0)
     return {
       time: this.history.time,
       fromUs,
@@ -123,10 +120,10 @@ export class FaultImpactTracker {
       mayElect: isHarm && mayElect,
       mayBeNoticed: isHarm && (mayElect || affectsPods),
       untilUs,
-      sentences: this.#story.sentences().filter(({ atUs }) => atUs >= fromUs),
+      sentences,
       noticedUs: reactions.find(isRelated)?.atUs,
       hasReactions: reactions.length > 0,
-      leader: elected ?? leaders[0],
+      leader: leader && { atUs: leader.atUs, address: leader.subject },
       write,
       recoveredUs:
         faultEndUs === undefined || faultEndUs >= untilUs || problems.some(isNew)
@@ -137,12 +134,11 @@ export class FaultImpactTracker {
     }
   }
 
-  #hasOtherCause(event: StoryEvent, action: ActionRecord): boolean {
-    const fault = findFault(this.history.causes.at(), action)
-    if (fault === undefined) return false
-    const steps = this.#story.stepsBehind(event)
+  #hasOtherCause(sentence: Sentence, id: string, faultUs: number): boolean {
+    const steps = this.#stepsCache.get(sentence) ?? stepsBehind(this.history, sentence)
+    this.#stepsCache.set(sentence, steps)
     const faults = steps.filter(({ type }) => type === 'fault')
-    if (faults.length > 0) return faults.every(({ atUs }) => atUs !== fault.atUs)
+    if (faults.length > 0) return faults.every(({ fault, atUs }) => fault !== id || atUs !== faultUs)
     const isFromOutside = ({ type, address }: Step): boolean => type === 'write' && address === undefined
     return steps.some(isFromOutside) && steps.every(({ gap }) => gap === undefined)
   }
@@ -180,14 +176,14 @@ export const isSettled = ({ recoveredUs, untilUs, write }: FaultImpact): boolean
 
 /** Determines which kinds of effect the fault can have. `actors` holds the actors' states before the fault. */
 function faultScopeOf(
-  { targets, deed }: ActionRecord,
+  { targets, deed }: RequestedAction,
   actors: readonly ActorRecord[],
   write: WriteProbe
 ): { readonly mayElect: boolean; readonly affectsPods: boolean; readonly addresses: ReadonlySet<string> } {
   // A disk fault targets a machine, but affects only its store.
   const exposed = deed.endsWith('-disk') ? actors.filter(isStore) : actors
   const affected = exposed.filter(({ address, thread }) =>
-    targets.some(target => target === thread || targetIncludes(target, address))
+    targets.some(target => [thread, address, machineOf(address)].includes(target))
   )
   const affectedStores = affected.filter(isStore).length
   // A fault on a node's link also names a control plane machine, but neither writes nor elections use that link.
@@ -200,6 +196,11 @@ function faultScopeOf(
     affectsPods: affected.some(({ actor }) => podActors.has(actor)) || targets.some(target => target.startsWith('pod/'))
   }
 }
+
+const hasId =
+  (id: string) =>
+  ({ entry }: Recorded): boolean =>
+    (entry.type === 'fault' || entry.type === 'action') && entry.id === id
 
 const isStore = ({ actor }: ActorRecord): boolean => actor === 'store'
 

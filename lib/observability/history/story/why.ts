@@ -3,9 +3,9 @@
 
 import { historyNameOf } from '../../../kubernetes/object/index.js'
 import type { ClusterHistory } from '../cluster/index.js'
-import { type Explanation, explain, type Step, shortChainOf, shortWaitsOf } from '../why/index.js'
-import { componentsAt, stepsBehind } from './event-causes.js'
-import type { Sentence } from './sentence-merging.js'
+import { type Explanation, explain, type Step, shortChainOf, shortWaitsOf, stepsLeadingTo } from '../why/index.js'
+import { componentsAt } from './components.js'
+import type { Sentence } from './sentence.js'
 
 export interface WhyAnswer {
   readonly shortChain: readonly Step[]
@@ -31,12 +31,20 @@ export function explainObjectAt(history: ClusterHistory, key: string, us: number
   return answerOf(explanation, note)
 }
 
-export function explainSentence(history: ClusterHistory, { events }: Sentence): WhyAnswer {
-  const steps = stepsBehind(history, events)
+export function explainSentence(history: ClusterHistory, sentence: Sentence): WhyAnswer {
+  const steps = stepsBehind(history, sentence)
+  const type = sentence.records[0]?.entry.type
   const explanation = { object: '', steps, faults: [], waiting: [] }
-  if (events[0]?.what === 'deed')
+  if (type === 'fault' || type === 'action')
     return answerOf(explanation, 'This was done to the cluster from outside, so nothing in it is the cause.')
   return answerOf(explanation, steps.length > 0 ? '' : describeAbsence(history, 'The record has no cause for this.'))
+}
+
+/** Returns the entries that a sentence tells, with everything that led to them. */
+export function stepsBehind(history: ClusterHistory, { atUs, records }: Sentence): Step[] {
+  const causes = history.causes.at()
+  const current = records.flatMap(({ entry }) => causes.recordOf(entry) ?? [])
+  return stepsLeadingTo(causes, current, componentsAt(history, atUs))
 }
 
 const unanswered = (note: string): WhyAnswer => ({ shortChain: [], steps: [], waiting: [], note })
@@ -49,6 +57,6 @@ const answerOf = (explanation: Explanation, note: string): WhyAnswer => ({
 })
 
 const describeAbsence = ({ causes }: ClusterHistory, text: string): string =>
-  causes.records.length > 0
+  causes.records.some(({ entry }) => entry.type !== 'action')
     ? text
     : 'This trace has no causes: it is not from a cluster, or a release before 0.7.0 wrote it.'

@@ -30,8 +30,8 @@ const dropIntervalMs = 1_000
 export class History {
   readonly faults = new FaultSpans()
   /** The time of the oldest record, on the cluster's clock. */
-  readonly sinceMs: number | undefined
-  readonly #records: readonly HistoryRecord[]
+  sinceMs: number | undefined
+  readonly #records: HistoryRecord[] = []
   readonly #writes = new Map<number, Write>()
   readonly #decisions = new Map<string, Decision>()
   readonly #changes = new Map<string, Change[]>()
@@ -44,11 +44,18 @@ export class History {
 
   /** `records` must be in the order in which they were recorded. */
   constructor(records: readonly HistoryRecord[]) {
-    this.#records = records
-    this.sinceMs = records[0]?.clusterMs
-    let position = 0
-    for (const { atUs, clusterMs, address, entry } of records)
-      this.#add({ atUs, clusterMs, address, entry, position: position++ })
+    for (const record of records) this.append(record)
+  }
+
+  get length(): number {
+    return this.#records.length
+  }
+
+  append(record: HistoryRecord): void {
+    const { atUs, clusterMs, address, entry } = record
+    this.sinceMs ??= clusterMs
+    this.#add({ atUs, clusterMs, address, entry, position: this.#records.length })
+    this.#records.push(record)
   }
 
   /** Returns the history as it was at a time on the cluster's clock. */
@@ -56,9 +63,16 @@ export class History {
     return new History(this.#records.filter(({ clusterMs }) => clusterMs <= timeMs))
   }
 
-  /** Returns copies of all records, oldest first. */
-  *records(): Generator<Recorded> {
-    for (const [position, record] of this.#records.entries()) yield { ...record, position }
+  /** Returns copies of the records from a position on, oldest first. */
+  *records(from = 0): Generator<Recorded> {
+    for (let position = from; position < this.#records.length; position++)
+      yield { ...(this.#records[position] as HistoryRecord), position }
+  }
+
+  /** Returns the record of an entry. Its position changes when older records are evicted. */
+  recordOf(entry: HistoryEntry): Recorded | undefined {
+    const position = this.#records.findLastIndex(record => record.entry === entry)
+    return position < 0 ? undefined : { ...(this.#records[position] as HistoryRecord), position }
   }
 
   write(revision: number): Write | undefined {

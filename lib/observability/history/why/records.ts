@@ -1,9 +1,10 @@
 // Explains records that a reader has picked, such as those behind a sentence of the timeline, and lists direct causes.
 
+import type { Cause } from '../../../runtime/trace/index.js'
 import { CauseFinder } from './causes.js'
 import { Chain, type Step } from './chain.js'
 import type { ComponentState } from './components.js'
-import { type Change, type History, isWrite } from './history.js'
+import { type Change, type History, isWrite, type Recorded } from './history.js'
 import { type Found, recordsIn } from './lookup.js'
 
 export type ChainRecord = Found['record']
@@ -14,12 +15,20 @@ const decisionDepthMax = 4
 /** Returns the records with everything that led to them, each cause before its effects. */
 export function stepsLeadingTo(
   history: History,
-  records: readonly ChainRecord[],
+  records: readonly Recorded[],
   components: readonly ComponentState[]
 ): Step[] {
   const chain = new Chain(history, new CauseFinder(history, components))
-  for (const record of records) chain.add({ record })
+  for (const record of records) chain.addCauses(lastStepsOf(record), { ...record, position: record.position + 1 })
   return chain.steps('')
+}
+
+/** Returns the ID of an entry that can be a step of a chain. Any other entry's chain ends with its causes. */
+function lastStepsOf({ entry }: Recorded): readonly Cause[] {
+  if (entry.type === 'write') return [entry.revision]
+  if (entry.type === 'decision') return [entry.id]
+  if (entry.type === 'fault') return [{ type: 'fault', id: entry.id }]
+  return entry.type === 'component' ? (entry.causes ?? []) : []
 }
 
 /**

@@ -53,6 +53,7 @@ export class TraceArchive {
   readonly #pausedActors = new Set<string>()
   #states: TraceRecord[] = []
   #compactedCount = 0 // The number of records that were compacted out of `#states`.
+  #compactedUs = 0 // The time of the latest of those.
   /** The last compacted record of each actor and of the network. */
   readonly #compactedStates = new Map<string, TraceRecord>()
   #clocks: ClockRecord[] = []
@@ -131,7 +132,8 @@ export class TraceArchive {
   /** Returns the trace data after a cursor. A cursor of all zeros returns everything. */
   since({ thread, state, clockUs = -1 }: TraceCursor): TraceUpdate {
     const threads = [...this.#threads.values()].filter(({ ordinal }) => ordinal > thread)
-    const old = state < this.#compactedCount ? [...this.#compactedStates.values()] : []
+    const snapshot = { what: 'snapshot', atUs: this.#compactedUs } as const
+    const old = state < this.#compactedCount ? [...this.#compactedStates.values(), snapshot] : []
     const clocks = this.#clocks.slice(this.#clocks.findLastIndex(({ atUs }) => atUs <= clockUs) + 1)
     return {
       nowUs: this.nowUs(),
@@ -163,6 +165,7 @@ export class TraceArchive {
   }
 
   #compact(old: TraceRecord): void {
+    this.#compactedUs = Math.max(this.#compactedUs, old.atUs)
     const key = old.what === 'actor' ? old.address : old.what
     // Keep the record of a dead actor only if it had its own thread, so that it is still shown as down. The records of
     // other dead actors would pile up without limit.

@@ -18,6 +18,8 @@ export function redactRecord(record: TraceRecord): TraceRecord {
       return record.object === null ? record : { ...record, object: redactObject(record.object) }
     case 'note':
       return redactNote(record)
+    case 'history':
+      return record.entry.type === 'action' ? hidePrivateText(record) : record
     case 'calls':
     case 'deed':
     case 'verdict':

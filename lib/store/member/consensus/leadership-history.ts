@@ -1,4 +1,4 @@
-// Records in the cluster's history why this member became the leader, and why it stopped leading.
+// Records in the cluster's history why this member became the leader, stopped leading, or lost its leader.
 
 import type { Attribution, Cause } from '../../../runtime/actor/index.js'
 import type { LostQuorum, Message } from '../../raft/index.js'
@@ -84,7 +84,7 @@ export class LeadershipHistory {
     if (this.#known === undefined || this.#loss !== undefined) return
     const { term, isVoter, lostQuorum } = this.#raft
     this.#loss = { atMs: ctx.nowMs, kind: this.#kindOfLoss(this.#known.term) }
-    if (this.#known.leader !== ctx.self || term !== this.#known.term) return
+    if (this.#known.leader !== ctx.self || term !== this.#known.term) return this.#recordLoss(ctx, this.#known.leader)
     if (lostQuorum?.term === term)
       ctx.recordDecision(resignations, 'stepped down', this.#attributeLostQuorum(ctx, lostQuorum))
     else if (!isVoter)
@@ -92,6 +92,12 @@ export class LeadershipHistory {
         reason: 'it was no longer a voter',
         causes: this.#members.lastChange
       })
+  }
+
+  #recordLoss(ctx: MemberContext, leader: string): void {
+    const silence: Cause = { type: 'silence', address: leader, forMs: this.#detectionMs, reportedOn: resignations }
+    const causes = this.#lossPrompt === 'request' ? [] : [silence]
+    ctx.record({ type: 'component', component: ctx.self, event: 'lost leader', causes })
   }
 
   #kindOfLoss(knownTerm: number): Loss {

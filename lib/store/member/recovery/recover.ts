@@ -54,6 +54,7 @@ export function* recoverMember(
   if (log.verdict === 'damaged') {
     const { sequence, offset, reason } = log
     ctx.log('log damaged', { segment: sequence, offset, reason, next: 'rejoins from the other members' })
+    ctx.record({ type: 'component', component: ctx.self, event: 'log damaged' })
     return yield* rejoinAfter(describeLogDamage(log))
   }
   if (log.verdict === 'torn') ctx.log('torn tail cut', { segment: log.tail.sequence, length: log.tail.length })

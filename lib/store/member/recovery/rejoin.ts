@@ -71,6 +71,7 @@ export function* rejoin(
   const released = yield* ask(ctx.port(disk), diskTimeoutMs, 'release', { before: sequence })
   if (!released.ok) return `the damaged log cannot be removed: ${released.error.detail}`
   ctx.log('rejoined', { index, term: hardState.term, revision: mvcc.revision })
+  ctx.record({ type: 'component', component: ctx.self, event: 'rejoined' })
   return createRecoveredState(ctx, config, {
     recovered: { hardState, entries: [], snapshot: { index, term, membership: header.membership } },
     mvcc,

@@ -79,12 +79,12 @@ export class ClusterRecorder {
       readWrites: () => this.#readCauses(),
       usOfRevision: (revision, estimateUs) => this.#revisionTimes.usOf(revision, estimateUs),
       run: flow => ctx.run(flow),
-      onChanges: records => this.addRecords(records),
+      onChanges: records => this.#addRecords(records),
       onUnchanged: records => {
         this.history.addUnchanged(records.filter(record => !isWarning(record)))
-        this.addRecords(records.filter(isWarning))
+        this.#addRecords(records.filter(isWarning))
       },
-      onEarlierVersions: records => this.history.addEarlier(records)
+      onEarlierVersions: (records, sinceUs) => this.history.addEarlier(records, sinceUs)
     })
   }
 
@@ -102,7 +102,7 @@ export class ClusterRecorder {
     return reply.ok ? reply.value : undefined
   }
 
-  addRecords(records: readonly (TraceRecord | ObjectText)[]): void {
+  #addRecords(records: readonly (TraceRecord | ObjectText)[]): void {
     for (const record of records) this.#pending.push(record)
   }
 
@@ -142,7 +142,7 @@ export class ClusterRecorder {
     for (const { from, text: requestText, isTied, stream = 0 } of watches) {
       const text = isTied === true ? requestText + ownershipOnlySuffix : requestText
       if (ownerOf(from) !== this.#self)
-        this.addRecords([{ what: 'watch', atUs, to, revision, from, text, ...streamOf('items', stream) }])
+        this.#addRecords([{ what: 'watch', atUs, to, revision, from, text, ...streamOf('items', stream) }])
     }
   }
 
@@ -154,7 +154,7 @@ export class ClusterRecorder {
     this.#revisionTimes.add(records)
     this.#causeCount = count
     // No stream has begun before the first poll. Each one reads the earlier entries from the cluster's own memory.
-    if (this.hasPolled) this.addRecords(records)
+    if (this.hasPolled) this.#addRecords(records)
   }
 
   /** Returns whether the threads' buffers hold more records. */

@@ -7,7 +7,15 @@ import { type HttpOwner, type HttpRequest, httpPort } from '../../../io/http/ind
 import { resourcesPort } from '../../../io/resources/index.js'
 import type { ApiClient } from '../../../kubernetes/client/index.js'
 import { ask, type Context, type Flow, type FlowHandle, type Outcome } from '../../../runtime/actor/index.js'
-import { type Action, describeAction, isFault, isRaftAction, type ObjectAction, readAction } from '../actions/index.js'
+import {
+  type Action,
+  entryOfAction,
+  entryOfFailure,
+  isFault,
+  isRaftAction,
+  type ObjectAction,
+  readAction
+} from '../actions/index.js'
 import {
   type ActionResult,
   locateObject,
@@ -26,7 +34,8 @@ import {
 } from './token-access-control.js'
 import { TraceStream, type TraceStreamRange } from './trace-stream.js'
 
-export type DashboardContext = RecorderContext & Pick<Context<HttpOwner, 'look'>, 'incarnation' | 'random' | 'show'>
+export type DashboardContext = RecorderContext &
+  Pick<Context<HttpOwner, 'look'>, 'incarnation' | 'random' | 'record' | 'show'>
 
 export interface DashboardServerOptions {
   readonly token: string
@@ -239,7 +248,10 @@ export class DashboardServer {
     if (isRaftAction(action))
       return textResponse(400, `${action.action} needs a simulated cluster: run \`kabuki playground\``)
     if (isFault(action)) return yield* this.#inject(action)
+    const entry = entryOfAction(action, this.#recorder.clock.nowUs())
+    this.#ctx.record(entry, 'faults')
     const { ok, text } = yield* this.#change(action)
+    if (!ok) this.#ctx.record(entryOfFailure(entry, text), 'faults')
     return textResponse(ok ? 200 : 422, text)
   }
 
@@ -265,10 +277,6 @@ export class DashboardServer {
   }
 
   *#change(action: ObjectAction): Flow<ActionResult> {
-    const atUs = this.#recorder.clock.nowUs()
-    this.#recorder.addRecords([
-      { what: 'deed', atUs, deed: action.action, text: describeAction(action), targets: [], isHarm: false }
-    ])
     const outage = yield* selectWorkingServer(this.#api)
     if (outage !== undefined) return { ok: false, text: `${outage}. Nothing was changed.` }
     const object = 'key' in action ? yield* locateObject(this.#api, action.key) : undefined

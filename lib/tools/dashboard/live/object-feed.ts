@@ -33,8 +33,8 @@ export interface ObjectListener {
   onChanges(records: readonly FeedRecord[]): void
   /** Receives objects that existed when the feed started and have not been reported yet. */
   onUnchanged(records: readonly FeedRecord[]): void
-  /** Receives the object versions that precede the initial snapshot, in order. */
-  onEarlierVersions(records: readonly FeedRecord[]): void
+  /** Receives the object versions that precede the initial snapshot, in order. They are complete from `sinceUs` on. */
+  onEarlierVersions(records: readonly FeedRecord[], sinceUs: number): void
 }
 
 const objectKeys = { key: '/registry/', end: '/registry0' }
@@ -170,6 +170,12 @@ export class ObjectFeed {
     while ((yield* this.#store.readPages(eventKeys, this.#revision, loadDeadlineMs, handleEventPage)) !== 'done')
       yield* sleep('monotonic', idleMs)
     this.#reportedKeys = undefined
+    yield* this.#loadEarlierVersions(startRevision, startUs, reported)
+    this.#startUs.clear()
+    this.waitingFor = 'nothing'
+  }
+
+  *#loadEarlierVersions(startRevision: number, startUs: number, reported: ReadonlyMap<string, number>): Flow<void> {
     for (let revisionsBack = revisionsMax; revisionsBack > 0; revisionsBack >>= 1) {
       const from = Math.max(1, startRevision - revisionsBack)
       const kvs = yield* this.#list(allButEvents, from)
@@ -187,11 +193,10 @@ export class ObjectFeed {
         lastUs = Math.max(lastUs, isReported ? nextUs : this.#writtenUs(event.kv, startUs))
         return isReported ? [] : (this.#toRecord(Math.min(lastUs, nextUs), event) ?? [])
       })
-      this.#listener.onEarlierVersions(records)
-      break
+      const newest = kvs.at(-1)
+      return this.#listener.onEarlierVersions(records, newest === undefined ? 0 : this.#writtenUs(newest, startUs))
     }
-    this.#startUs.clear()
-    this.waitingFor = 'nothing'
+    this.#listener.onEarlierVersions([], startUs)
   }
 
   #reportUnchanged(kvs: readonly StoreKeyValue[], startUs: number): void {

@@ -4,11 +4,11 @@ import type { Fault } from '../../../faults/index.js'
 import type { FaultOutcome, SimulatedCluster } from '../../../faults/sim/index.js'
 import type { ObjectRecorder } from '../../../observability/history/cluster/index.js'
 import type { PendingResult } from '../../../runtime/sim/index.js'
-import type { TraceRecord } from '../../../runtime/trace/index.js'
 import {
   type Action,
-  describeAction,
   describeObjectKey,
+  entryOfAction,
+  entryOfFailure,
   isFault,
   isRaftAction,
   type ObjectAction,
@@ -24,29 +24,32 @@ export interface ActionTarget {
   readonly objects: ObjectRecorder
   readonly raft: RaftActionRunner
   inject(fault: Fault): PendingResult<FaultOutcome>
-  record(record: TraceRecord): void
 }
+
+const author = 'root/main'
 
 export function performInCluster(action: Action, target: ActionTarget): PendingResult<ActionResult> {
   if (isRaftAction(action)) return performRaftAction(action, target)
   return isFault(action) ? target.inject(action) : changeObjects(action, target)
 }
 
-function performRaftAction(action: RaftAction, { cluster, raft, record }: ActionTarget): PendingResult<ActionResult> {
+function performRaftAction(action: RaftAction, { cluster, raft }: ActionTarget): PendingResult<ActionResult> {
   const result = raft.perform(action, cluster)
-  const atUs = cluster.world.timeline.nowUs
-  const text = describeAction(action)
-  if (result.ok) record({ what: 'deed', atUs, deed: action.action, text, targets: action.targets, isHarm: true })
+  const { world } = cluster
+  if (result.ok) world.record(author, entryOfAction(action, world.timeline.nowUs))
   return { done: true, value: result }
 }
 
-function changeObjects(action: ObjectAction, { cluster, objects, record }: ActionTarget): PendingResult<ActionResult> {
+function changeObjects(action: ObjectAction, { cluster, objects }: ActionTarget): PendingResult<ActionResult> {
   const { timeline, cluster: clock } = cluster.world
   const object = 'key' in action ? objects.referenceOf(action.key) : undefined
   if ('key' in action && object === undefined)
     return rejectedAction(`${describeObjectKey(action.key)} no longer exists.`)
-  const targets = 'key' in action ? [action.key] : []
-  const text = describeAction(action)
-  record({ what: 'deed', atUs: timeline.nowUs, deed: action.action, text, targets, isHarm: false })
-  return cluster.ask(api => performObjectAction(api, action, object, clock.readAt(timeline.nowUs)))
+  const entry = entryOfAction(action, timeline.nowUs)
+  cluster.world.record(author, entry)
+  return cluster.ask(function* (api) {
+    const result = yield* performObjectAction(api, action, object, clock.readAt(timeline.nowUs))
+    if (!result.ok) cluster.world.record(author, entryOfFailure(entry, result.text))
+    return result
+  })
 }

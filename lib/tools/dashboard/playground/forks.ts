@@ -3,7 +3,7 @@
 // A world cannot be copied, so a fork is a replay with another plan. It has the hash of its original until the first
 // action or step that only one of them has.
 
-import type { ActionRecord } from '../../../runtime/trace/index.js'
+import type { HistoryRecord } from '../../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
 import type { InjectedFault } from './injected-faults.js'
 import type { PlannedAction } from './interactive-simulation-base.js'
@@ -43,12 +43,16 @@ const stepOf = ({ origin }: InjectedFault): number | undefined => ('step' in ori
 const timeOf = (planned: PlannedAction | undefined): number =>
   planned !== undefined && 'atUs' in planned ? planned.atUs : Number.POSITIVE_INFINITY
 
-/** Returns the faults of these records. The timeline may have moved a record back to the time of its first effect. */
-export const findReportedFaults = (
+/** Returns the faults that these entries of the history record. An ID can be used again after its fault has ended. */
+export function findReportedFaults(
   faults: readonly InjectedFault[],
-  records: readonly Pick<ActionRecord, 'atUs' | 'text'>[]
-): InjectedFault[] =>
-  records.flatMap(({ atUs, text }) => faults.find(fault => fault.text === text && fault.recordedUs >= atUs) ?? [])
+  records: readonly Pick<HistoryRecord, 'atUs' | 'entry'>[]
+): InjectedFault[] {
+  return records.flatMap(({ atUs, entry }) => {
+    if (entry.type !== 'fault' && entry.type !== 'action') return []
+    return faults.find(({ entryId, recordedUs }) => entryId === entry.id && recordedUs >= atUs) ?? []
+  })
+}
 
 /**
  * Returns the plan of a run that lacks these faults, and the repairs that would have nothing to end. A later fault

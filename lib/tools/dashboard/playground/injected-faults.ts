@@ -10,7 +10,9 @@ export interface InjectedFault {
   readonly origin: FaultOrigin
   /** When the fault was requested. A run without it is the same until then. */
   readonly atUs: number
-  /** The time and the text of its record in the trace. A fault that has to list pods is recorded a little later. */
+  /** The ID of its entry in the history. */
+  readonly entryId: string
+  /** A fault that has to list pods begins a little after its request. */
   readonly recordedUs: number
   readonly text: string
   /** A dropped message and a forced timeout have no ID. */
@@ -47,7 +49,7 @@ export class InjectedFaults {
     for (const { origin, atUs, outcome } of finished) {
       const begun = this.#begun.find(({ id, recordedUs }) => id === outcome.value?.id && recordedUs >= atUs)
       this.#begun = this.#begun.filter(other => other !== begun)
-      if (begun !== undefined) this.add({ origin, atUs, ...begun })
+      if (begun !== undefined) this.add({ origin, atUs, entryId: begun.id, ...begun })
     }
     return this.#faults
   }

@@ -9,7 +9,7 @@ import type { ActorInspection } from '../../../runtime/actor/index.js'
 import type { PendingResult, World } from '../../../runtime/sim/index.js'
 import type { TraceRecord } from '../../../runtime/trace/index.js'
 import type { ExperimentReport } from '../../chaos/experiment/index.js'
-import { type Action, describeAction, isFault, isRaftAction } from '../actions/index.js'
+import { type Action, describeAction, entryIdOf, isFault, isRaftAction } from '../actions/index.js'
 import type { ActionResult } from '../manifests/index.js'
 import { InjectedFaults } from './injected-faults.js'
 import { type Cue, CueMatcher } from './time-or-event-trigger.js'
@@ -185,8 +185,10 @@ export abstract class ScriptedWorld {
     if (pending.value?.ok === false) return pending
     // An action that is rejected later has already sent messages by then, so it must be part of the replay.
     this.performedActions.push({ atUs, deed: action })
-    if (isRaftAction(action)) injectedFaults.add({ origin, atUs, recordedUs: atUs, text: describeAction(action) })
-    else if (isFault(action)) injectedFaults.follow(origin, atUs, pending)
+    if (isRaftAction(action)) {
+      const entryId = entryIdOf(action, atUs)
+      injectedFaults.add({ origin, atUs, entryId, recordedUs: atUs, text: describeAction(action) })
+    } else if (isFault(action)) injectedFaults.follow(origin, atUs, pending)
     return pending
   }
 }

@@ -34,7 +34,7 @@ export class Playground extends ScriptedWorld {
     const observer = { record, message: objects.handleMessage, wantsDetails: true, onSend: raft.handleSend }
     const cluster = new SimulatedCluster({ cast: actors, seed, observer })
     this.cluster = cluster
-    this.#target = { cluster, objects, raft, record: options.record, inject: fault => cluster.inject(fault) }
+    this.#target = { cluster, objects, raft, inject: fault => cluster.inject(fault) }
   }
 
   override listFaults(): FaultList {

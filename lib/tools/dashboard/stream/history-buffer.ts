@@ -1,7 +1,8 @@
 // Buffers the last minutes of a cluster's records in batches, for current and future viewers.
 //
 // Older batches are folded into `base`, so `base` followed by all batches gives the full state and the recent past.
-// State is never dropped. Messages may be dropped, and a gap record counts them. Every reader gets the clock's whole
+// The present state is never dropped, and a snapshot record says where the past begins.
+// Messages may be dropped, and a gap record counts them. Every reader gets the clock's whole
 // past, because the age of an old state depends on the advances since then.
 //
 // Recorded causes are kept only for the readers that follow the batches. The cluster retains them for longer, so a new
@@ -82,6 +83,8 @@ export class HistoryBuffer {
   #baseClocks: ClockRecord[] = []
   #batches: Batch[] = []
   #evictedSpan: Span | undefined
+  /** The base and the batches have the whole state from this time on. */
+  #stateSinceUs = 0
   #length = 0
   #next = 1
   #knownUs = 0
@@ -124,8 +127,12 @@ export class HistoryBuffer {
     for (const record of records) applyLine(this.#base, lineOf(record))
   }
 
-  /** Sets the older object versions that the batches have superseded. They must be in order. */
-  addEarlier(records: readonly (ObjectRecord | ObjectText)[]): void {
+  /**
+   * Sets the older object versions that the batches have superseded. They must be in order, and complete from `sinceUs`
+   * on.
+   */
+  addEarlier(records: readonly (ObjectRecord | ObjectText)[], sinceUs: number): void {
+    this.#stateSinceUs = Math.max(this.#stateSinceUs, sinceUs)
     if (this.first === 1) this.#earlier = records.map(record => lineOf(record).text)
   }
 
@@ -147,6 +154,7 @@ export class HistoryBuffer {
   /** Returns the lines that describe the state before the oldest batch. */
   base(): string[] {
     return (this.#evictedSpan === undefined ? [] : [gapLine(this.#evictedSpan)]).concat(
+      this.#stateSinceUs === 0 ? [] : formatTraceLine({ what: 'snapshot', atUs: this.#stateSinceUs }),
       this.#baseClocks.map(formatTraceLine),
       this.#earlier,
       eventsLast(this.#base)
@@ -239,6 +247,7 @@ export class HistoryBuffer {
   #foldIntoBase(batch: Batch): void {
     this.#earlier = []
     for (const line of batch.lines) applyLine(this.#base, line)
+    for (const { atUs } of batch.lines) this.#stateSinceUs = Math.max(this.#stateSinceUs, atUs)
     for (const { clock } of batch.lines) if (clock !== undefined) this.#baseClocks.push(clock)
     this.#baseClocks = thinClockRecords(this.#baseClocks)
     this.#evictedSpan = mergeSpans(this.#evictedSpan, batch)

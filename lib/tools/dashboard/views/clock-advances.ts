@@ -103,7 +103,6 @@ function actionOf(advance: ClockAdvance): ActionRecord {
 }
 
 function describeAdvance(advance: ClockAdvance): Sentence {
-  const action = actionOf(advance)
-  const { atUs, text } = action
-  return { atUs, text, after: '', sinceUs: undefined, tone: 'plain', subject: '', events: [action] }
+  const { atUs, text } = actionOf(advance)
+  return { atUs, text, after: '', sinceUs: undefined, tone: 'plain', subject: '', records: [] }
 }

@@ -10,7 +10,7 @@ import {
   formatDurationUs,
   isRuntimeMessage,
   type Sentence,
-  Story,
+  storyOf,
   type WhyAnswer
 } from '../../../observability/history/story/index.js'
 import type { TraceRecord } from '../../../runtime/trace/index.js'
@@ -78,7 +78,6 @@ const describeAdvanceResult = ({ doneMs }: AdvanceResult): Notice => ({
 
 export class DashboardState {
   readonly history = new ClusterHistory()
-  readonly story = new Story(this.history)
   readonly source: DashboardSource
   /**
    * A counter that increases, at most once per frame, when the cluster history changes. Components read it in order to
@@ -123,7 +122,7 @@ export class DashboardState {
   /** The advance of the clock that this page has started, until it is over. */
   readonly runningAdvance: Signal<RunningAdvance | undefined> = signal(undefined)
   readonly forks: ForkedRuns
-  readonly otherStory: ReadonlySignal<Story | undefined>
+  readonly otherHistory: ReadonlySignal<ClusterHistory | undefined>
   /** The periods that the user had a simulation run through. Its clock takes no steps, so they leave no records. */
   #simulatedAdvances: readonly ClockAdvance[] = []
   #isRedrawScheduled = false
@@ -139,11 +138,11 @@ export class DashboardState {
     this.source = source
     if (source.view !== undefined) this.view.value = source.view
     if (source.spanUs !== undefined) this.spanUs.value = source.spanUs
-    this.forks = new ForkedRuns(source.runs, this.story, {
+    this.forks = new ForkedRuns(source.runs, this.history, {
       hold: () => this.#hold(),
       showRun: (us, replace) => this.#showRun(us, replace)
     })
-    this.otherStory = this.forks.otherStory
+    this.otherHistory = this.forks.otherHistory
     if (source.linkTo !== undefined) this.#url = new PageUrl(() => this.#currentLink(), source.runs)
     this.displayedUs = computed(() => this.playheadUs.value ?? this.#newestUs(this.historyVersion.value))
   }
@@ -156,7 +155,6 @@ export class DashboardState {
         const records = this.#selectShown(received)
         traceStartMs.value = this.source.startedMs
         this.history.add(records)
-        this.story.add(records)
         if (this.source.isSystem === true && records.some(({ what }) => what === 'verdict')) this.#showFailure()
         this.#scheduleRedraw()
       },
@@ -178,8 +176,8 @@ export class DashboardState {
         this.#rewind(-1)
         this.history.startAt(us)
       },
-      backfilled: story => {
-        this.story.replaceWith(story)
+      backfilled: history => {
+        this.history.replaceWith(history)
         this.#scheduleRedraw()
       },
       lagChanged: ms => {
@@ -216,7 +214,6 @@ export class DashboardState {
 
   #rewind(us: number, replayedUntilUs = us): void {
     this.history.truncate(us)
-    this.story.truncate(us)
     this.#simulatedAdvances = this.#simulatedAdvances
       .filter(({ sinceUs }) => sinceUs < replayedUntilUs)
       .map(({ sinceUs, untilUs }) => simulatedAdvance(sinceUs, Math.min(untilUs, replayedUntilUs)))
@@ -245,13 +242,16 @@ export class DashboardState {
 
   /** The advances of the clock that the retained history reaches. */
   get advances(): readonly ClockAdvance[] {
-    const all = this.source.timeControl === undefined ? this.history.time.advances : this.#simulatedAdvances
-    return all.filter(({ untilUs }) => untilUs >= this.history.sinceUs)
+    return this.#allAdvances.filter(({ untilUs }) => untilUs >= this.history.sinceUs)
+  }
+
+  get #allAdvances(): readonly ClockAdvance[] {
+    return this.source.timeControl === undefined ? this.history.time.advances : this.#simulatedAdvances
   }
 
   /** Returns the sentences of the event list. */
   sentences(): readonly Sentence[] {
-    return withAdvances(this.story.sentences(), this.advances)
+    return withAdvances(storyOf(this.history), this.#allAdvances)
   }
 
   showView(view: string): void {

@@ -1,4 +1,5 @@
-// The event list, newest first. It highlights the event at the displayed time, and a click jumps to an event.
+// The event list, newest first. It highlights the event at the displayed time, and a click jumps to an event. The list
+// reaches back further than the cluster's recorded state, and says where that ends.
 
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
@@ -22,6 +23,7 @@ export function Story({ dashboard }: { readonly dashboard: DashboardState }) {
   const list = useRef<HTMLOListElement>(null)
   const [isExpanded, setExpanded] = useState(false)
   useScrollToCurrent(list, [current, sentences, isExpanded])
+  const { sinceUs } = dashboard.history
   const lines = useMemo(() => {
     const rendered = sentences.slice(first, first + renderedMax)
     return rendered
@@ -32,10 +34,11 @@ export function Story({ dashboard }: { readonly dashboard: DashboardState }) {
           sentence={sentence}
           offset={first + at - current}
           isTabStop={first + at === Math.max(0, current)}
+          hasState={sentence.atUs >= sinceUs}
         />
       ))
       .reverse()
-  }, [sentences, current, first])
+  }, [sentences, current, first, sinceUs])
   const step = (event: KeyboardEvent): void => {
     const side = { ArrowUp: 'previousElementSibling', ArrowDown: 'nextElementSibling' }[event.key] as
       | 'nextElementSibling'
@@ -95,21 +98,30 @@ interface LineProps {
   readonly sentence: Sentence
   readonly offset: number
   readonly isTabStop: boolean
+  /** Whether the record still has the cluster's state at the time of the event. */
+  readonly hasState: boolean
 }
 
 /**
  * One event of the list. Tab focuses the current event, and the arrow keys move from there. `offset` is positive for
  * events after the displayed time.
  */
-function Line({ dashboard, sentence, offset, isTabStop }: LineProps) {
+function Line({ dashboard, sentence, offset, isTabStop, hasState }: LineProps) {
   const { atUs, sinceUs, text, after, tone } = sentence
+  const show = (): void => {
+    if (hasState) return dashboard.seekTo(atUs, sinceUs)
+    const start = formatDisplayTime(dashboard.history.sinceUs)
+    const text = `The record no longer has the cluster's state at this moment. It has the state from ${start} on.`
+    dashboard.notice.value = { text, isError: false }
+  }
   return (
     <li class={offset > 0 ? 'later' : tone} aria-current={offset === 0 ? 'time' : undefined}>
-      <button type="button" class="quiet" tabIndex={isTabStop ? 0 : -1} onClick={() => dashboard.seekTo(atUs, sinceUs)}>
+      <button type="button" class="quiet" tabIndex={isTabStop ? 0 : -1} onClick={show}>
         <time>{formatDisplayTime(atUs)}</time>
         <span>
           {abbreviateLongWords(text)}
           {after !== '' && <em> {after}</em>}
+          {!hasState && <small class="soft"> (state no longer recorded)</small>}
         </span>
       </button>
       {dashboard.source.isSystem !== true && (

@@ -1,11 +1,10 @@
 // The two runs of a forked simulation: the original, and its one fork.
 //
-// The page's story always holds the shown run, so the views know of only one. A new fork takes the place of the old
+// The page's history always holds the shown run, so the views know of only one. A new fork takes the place of the old
 // one, and only if the user agrees. The original stays until the user closes it.
 
 import { type Signal, signal } from '@preact/signals'
 import { ClusterHistory } from '../../../observability/history/cluster/index.js'
-import { Story } from '../../../observability/history/story/index.js'
 import type { TraceRecord } from '../../../runtime/trace/index.js'
 import type { InjectedFault } from '../playground/index.js'
 import type { RunPair } from './trace-source.js'
@@ -14,31 +13,30 @@ import type { RunPair } from './trace-source.js'
 export interface ForkPlayback {
   /** Stops a replay of the past where it is, and returns that time. It returns undefined in the present. */
   hold(): number | undefined
-  /** Pauses at this time, while `replace` puts another run into the page's story. */
+  /** Pauses at this time, while `replace` puts another run into the page's history. */
   showRun(us: number, replace: () => void): void
 }
 
 export class ForkedRuns {
-  /** The story and the history of the run that is not shown, if there is one. */
-  readonly otherStory: Signal<Story | undefined> = signal(undefined)
+  /** The history of the run that is not shown, if there is one. */
+  readonly otherHistory: Signal<ClusterHistory | undefined> = signal(undefined)
   /** This is set while the user is asked whether to discard the fork. It takes the answer. */
   readonly answerDiscard: Signal<((isAgreed: boolean) => void) | undefined> = signal(undefined)
   readonly #runs: RunPair | undefined
-  readonly #story: Story
+  readonly #history: ClusterHistory
   readonly #playback: ForkPlayback
 
-  constructor(runs: RunPair | undefined, story: Story, playback: ForkPlayback) {
+  constructor(runs: RunPair | undefined, history: ClusterHistory, playback: ForkPlayback) {
     this.#runs = runs
-    this.#story = story
+    this.#history = history
     this.#playback = playback
-    if (runs?.other !== undefined) this.otherStory.value = new Story(new ClusterHistory())
+    if (runs?.other !== undefined) this.otherHistory.value = new ClusterHistory()
   }
 
   addToOther(records: readonly TraceRecord[], us: number): void {
-    const story = this.otherStory.value
-    story?.history.add(records)
-    story?.history.advanceTo(us)
-    story?.add(records)
+    const history = this.otherHistory.value
+    history?.add(records)
+    history?.advanceTo(us)
   }
 
   /**
@@ -46,7 +44,7 @@ export class ForkedRuns {
    * has to be asked. If the user keeps the old fork, nothing changes and the result is false.
    */
   async fork(proceed: () => void | Promise<void>): Promise<boolean> {
-    if (this.otherStory.value !== undefined && !(await this.#askToDiscard())) return false
+    if (this.otherHistory.value !== undefined && !(await this.#askToDiscard())) return false
     this.#keepOriginal()
     await proceed()
     return true
@@ -59,17 +57,17 @@ export class ForkedRuns {
 
   /** Shows the other run, and pauses it at this time or at its end. */
   switchRuns(us: number): void {
-    const other = this.otherStory.value
+    const other = this.otherHistory.value
     if (other === undefined) return
     this.#playback.showRun(us, () => {
       this.#runs?.switchRuns()
-      this.#story.swapWith(other)
+      this.#history.swapWith(other)
     })
   }
 
   closeOther(): void {
     this.#runs?.closeOther()
-    this.otherStory.value = undefined
+    this.otherHistory.value = undefined
   }
 
   /** A request that arrives while the question is open is declined, because the answer is not meant for it. */
@@ -88,11 +86,10 @@ export class ForkedRuns {
     const isKeptAlready = runs?.other !== undefined && runs.isForkShown
     if (runs === undefined || isKeptAlready) return
     runs.keepOriginal()
-    const story = this.#story.copy()
+    const history = this.#history.copy()
     // The copy's worker will deliver what was recorded after the end of the last batch.
-    story.history.truncate(runs.shown.nowUs)
-    story.truncate(runs.shown.nowUs)
-    if (this.otherStory.value === undefined) this.otherStory.value = story
-    else this.otherStory.value.swapWith(story)
+    history.truncate(runs.shown.nowUs)
+    if (this.otherHistory.value === undefined) this.otherHistory.value = history
+    else this.otherHistory.value.swapWith(history)
   }
 }

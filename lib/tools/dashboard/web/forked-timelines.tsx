@@ -1,12 +1,13 @@
 // The timelines of a run and its fork, one above the other, and the first important difference between them.
 
 import type { ComponentChildren } from 'preact'
+import type { ClusterHistory } from '../../../observability/history/cluster/index.js'
 import {
   explainOccurrence,
   type FirstDifference,
   findFirstDifference
 } from '../../../observability/history/compare/index.js'
-import { abbreviateLongWords, componentsAt, type Story } from '../../../observability/history/story/index.js'
+import { abbreviateLongWords, componentsAt } from '../../../observability/history/story/index.js'
 import { shortChainOf } from '../../../observability/history/why/index.js'
 import { describeAction } from '../actions/index.js'
 import { type Divergence, findDivergence } from '../playground/index.js'
@@ -19,7 +20,7 @@ import type { RunDescription, RunPair } from './trace-source.js'
 
 export interface ForkedTimelinesProps {
   readonly dashboard: DashboardState
-  readonly otherStory: Story
+  readonly otherHistory: ClusterHistory
   readonly visibleRange: TimeWindow
   readonly axis: TimelineAxis
   /** The timeline of the shown run. */
@@ -43,10 +44,10 @@ const runNames = { left: 'Original', right: 'Fork' } as const
 const shownSideOf = ({ source }: DashboardState): Side => (source.runs?.isForkShown === true ? 'right' : 'left')
 
 export function ForkedTimelines(props: ForkedTimelinesProps) {
-  const { dashboard, otherStory, visibleRange, axis, children } = props
+  const { dashboard, otherHistory, visibleRange, axis, children } = props
   const comparison = useThrottled(
     () => dashboard.historyVersion.value,
-    () => compare(dashboard, otherStory)
+    () => compare(dashboard, otherHistory)
   ).value
   const { divergence, difference } = comparison
   const percentAt = (us: number): string => `${axis.fractionAt(us) * 100}%`
@@ -57,7 +58,7 @@ export function ForkedTimelines(props: ForkedTimelinesProps) {
       <div class="runs">
         {sides.map(side => {
           const isShown = side === shownSide
-          const { untilUs } = (isShown ? dashboard.story : otherStory).history
+          const { untilUs } = isShown ? dashboard.history : otherHistory
           return (
             <div key={side} class="run-row" style={{ '--end': percentAt(untilUs) }}>
               <button
@@ -111,7 +112,7 @@ export function ForkedTimelines(props: ForkedTimelinesProps) {
 }
 
 /** A click shows this run at that time. The keyboard uses the run's name instead. */
-function OtherStrip({ dashboard, otherStory, visibleRange, axis }: ForkedTimelinesProps) {
+function OtherStrip({ dashboard, otherHistory, visibleRange, axis }: ForkedTimelinesProps) {
   const { fromUs, toUs } = visibleRange
   const show = ({ clientX, currentTarget }: MouseEvent): void => {
     const { left, width } = (currentTarget as Element).getBoundingClientRect()
@@ -119,12 +120,12 @@ function OtherStrip({ dashboard, otherStory, visibleRange, axis }: ForkedTimelin
   }
   return (
     <button type="button" class="strip other" tabIndex={-1} title="Show this run at this time" onClick={show}>
-      <Marks dashboard={dashboard} story={otherStory} visibleRange={visibleRange} axis={axis} />
+      <Marks dashboard={dashboard} history={otherHistory} visibleRange={visibleRange} axis={axis} />
     </button>
   )
 }
 
-function compare({ source, story }: DashboardState, otherStory: Story): Comparison {
+function compare({ source, history }: DashboardState, otherHistory: ClusterHistory): Comparison {
   const { shown, other, isForkShown } = source.runs as RunPair
   if (other === undefined) return { untilUs: 0, isPending: true }
   const order = <T,>(ofShown: T, ofOther: T): [T, T] => (isForkShown ? [ofOther, ofShown] : [ofShown, ofOther])
@@ -132,7 +133,7 @@ function compare({ source, story }: DashboardState, otherStory: Story): Comparis
   const untilUs = Math.min(shown.nowUs, other.nowUs)
   if (!shown.hasArrived || !other.hasArrived) return { divergence, untilUs, isPending: true }
   if (divergence === undefined || source.isSystem === true) return { divergence, untilUs }
-  const histories = order(story.history.causes.at(), otherStory.history.causes.at())
+  const histories = order(history.causes.at(), otherHistory.causes.at())
   return { divergence, untilUs, difference: findFirstDifference(...histories, { fromUs: divergence.atUs, untilUs }) }
 }
 
@@ -159,7 +160,7 @@ function explain(dashboard: DashboardState, { side, atUs, text, object, occurren
   const steps = explainOccurrence(history.causes.at(), componentsAt(history, atUs), occurrence)
   const shortChain = shortChainOf({ object, steps, faults: [], waiting: [] })
   dashboard.question.value = {
-    sentence: { atUs, text, after: '', sinceUs: undefined, tone: 'plain', subject: object, events: [] },
+    sentence: { atUs, text, after: '', sinceUs: undefined, tone: 'plain', subject: object, records: [] },
     answer: { shortChain, steps, waiting: [], note: '' }
   }
 }

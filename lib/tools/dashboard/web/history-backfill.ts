@@ -1,10 +1,9 @@
 // Loads a running cluster's past in the background while the dashboard already shows the present.
 //
-// A story needs its records in order, so live records are buffered here until the past is complete. The result then
+// The recorded causes must stay in order, so live records are buffered here until the past is complete. The result then
 // replaces what is shown.
 
 import { ClusterHistory } from '../../../observability/history/cluster/index.js'
-import { Story } from '../../../observability/history/story/index.js'
 import type { TraceRecord } from '../../../runtime/trace/index.js'
 
 /** If more live records than this are buffered, the browser is too slow and the backfill is cancelled. */
@@ -12,7 +11,6 @@ const bufferedRecordsMax = 500_000
 
 export class Backfill {
   readonly #history = new ClusterHistory()
-  readonly #story = new Story(this.#history)
   readonly #buffered: (readonly TraceRecord[])[] = []
   readonly #abortController = new AbortController()
   readonly signal = this.#abortController.signal
@@ -20,7 +18,6 @@ export class Backfill {
 
   addPast(records: readonly TraceRecord[]): void {
     this.#history.add(records)
-    this.#story.add(records)
   }
 
   addLive(records: readonly TraceRecord[]): void {
@@ -29,9 +26,9 @@ export class Backfill {
     if (this.#count > bufferedRecordsMax) this.cancel()
   }
 
-  finish(): Story {
+  finish(): ClusterHistory {
     for (const records of this.#buffered.splice(0)) this.addPast(records)
-    return this.#story
+    return this.#history
   }
 
   cancel(): void {

@@ -1,7 +1,8 @@
 // Draws the marks of one run's important events along the timeline.
 
 import { useMemo } from 'preact/hooks'
-import type { Story } from '../../../observability/history/story/index.js'
+import type { ClusterHistory } from '../../../observability/history/cluster/index.js'
+import { storyOf } from '../../../observability/history/story/index.js'
 import { markPaths, type TimelineAxis, type TimeWindow } from '../views/index.js'
 import type { DashboardState } from './dashboard-state.js'
 import { useThrottled } from './throttled-signal.js'
@@ -9,15 +10,15 @@ import { useThrottled } from './throttled-signal.js'
 interface MarksProps {
   readonly dashboard: DashboardState
   /** It must be the same object for as long as the component is mounted. */
-  readonly story: Story
+  readonly history: ClusterHistory
   readonly visibleRange: TimeWindow
   readonly axis: TimelineAxis
 }
 
-export function Marks({ dashboard, story, visibleRange, axis }: MarksProps) {
+export function Marks({ dashboard, history, visibleRange, axis }: MarksProps) {
   const sentences = useThrottled(
     () => dashboard.historyVersion.value,
-    () => story.sentences()
+    () => storyOf(history)
   ).value
   const marks = useMemo(() => markPaths(sentences, visibleRange, us => axis.placeOf(us)), [sentences, axis])
   return (

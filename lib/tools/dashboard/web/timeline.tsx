@@ -30,10 +30,10 @@ export function Timeline({ dashboard }: { readonly dashboard: DashboardState }) 
   // Subscribe to changes, because the recording can grow while the displayed time stays the same.
   dashboard.historyVersion.value
   const us = dashboard.displayedUs.value
-  const otherStory = dashboard.otherStory.value
+  const otherHistory = dashboard.otherHistory.value
   const recorded = {
     fromUs: dashboard.history.sinceUs,
-    toUs: Math.max(dashboard.history.untilUs, otherStory?.history.untilUs ?? 0, dashboard.history.sinceUs + 1)
+    toUs: Math.max(dashboard.history.untilUs, otherHistory?.untilUs ?? 0, dashboard.history.sinceUs + 1)
   }
   const visibleRange = windowContaining(lengthUs, us, recorded, previousRange.current)
   previousRange.current = visibleRange
@@ -58,7 +58,7 @@ export function Timeline({ dashboard }: { readonly dashboard: DashboardState }) 
   const strip = (
     <div class="strip">
       <Folds axis={axis} />
-      <Marks dashboard={dashboard} story={dashboard.story} visibleRange={visibleRange} axis={axis} />
+      <Marks dashboard={dashboard} history={dashboard.history} visibleRange={visibleRange} axis={axis} />
       <input
         type="range"
         aria-label="Displayed time"
@@ -73,9 +73,7 @@ export function Timeline({ dashboard }: { readonly dashboard: DashboardState }) 
         }}
         onInput={({ currentTarget }) => {
           const placeUs = Number(currentTarget.value)
-          dashboard.seekTo(
-            snapToMark(dashboard.story.sentences(), axis.usAt(placeUs), snapUsAt(placeUs, currentTarget))
-          )
+          dashboard.seekTo(snapToMark(dashboard.sentences(), axis.usAt(placeUs), snapUsAt(placeUs, currentTarget)))
         }}
       />
     </div>
@@ -89,10 +87,10 @@ export function Timeline({ dashboard }: { readonly dashboard: DashboardState }) 
       <button type="button" title="Previous event (←)" aria-label="Previous event" onClick={() => dashboard.step(-1)}>
         ‹
       </button>
-      {otherStory === undefined ? (
+      {otherHistory === undefined ? (
         strip
       ) : (
-        <LazyForkedTimelines dashboard={dashboard} otherStory={otherStory} visibleRange={visibleRange} axis={axis}>
+        <LazyForkedTimelines dashboard={dashboard} otherHistory={otherHistory} visibleRange={visibleRange} axis={axis}>
           {strip}
         </LazyForkedTimelines>
       )}
@@ -167,8 +165,8 @@ function PlaybackStatus({ dashboard }: { readonly dashboard: DashboardState }) {
   )
 }
 
-function describeFork({ otherStory, source }: DashboardState): string {
-  if (otherStory.value === undefined) return 'Acting here forks the run.'
+function describeFork({ otherHistory, source }: DashboardState): string {
+  if (otherHistory.value === undefined) return 'Acting here forks the run.'
   return `A new fork replaces the ${source.runs?.isForkShown === true ? 'original' : 'old one'}.`
 }
 

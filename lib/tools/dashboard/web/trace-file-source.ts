@@ -1,5 +1,6 @@
 // A source that reads a saved trace. The whole file is parsed first, so a damaged file shows nothing.
 
+import { withoutRepeatedFaults } from '../../../observability/history/cluster/index.js'
 import { isUserActor } from '../../../observability/history/story/index.js'
 import { TraceReader, type TraceRecord } from '../../../runtime/trace/index.js'
 import { traceStartMsOf } from './format-time.js'
@@ -34,7 +35,7 @@ export async function openTrace(file: Blob): Promise<DashboardSource> {
     startedMs: traceStartMsOf(reader.head),
     ...(shown && { atUs: shown.toUs, spanUs: shown.toUs - shown.fromUs }),
     start(listener) {
-      listener.records(records)
+      listener.records(withoutRepeatedFaults(records))
       listener.ended('')
     }
   }

@@ -2,7 +2,7 @@
 // all three.
 
 import type { FaultList } from '../../../faults/index.js'
-import type { Story } from '../../../observability/history/story/index.js'
+import type { ClusterHistory } from '../../../observability/history/cluster/index.js'
 import type { ActorInspection } from '../../../runtime/actor/index.js'
 import type { TraceRecord } from '../../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
@@ -120,8 +120,8 @@ export interface SourceListener {
   rewound(us: number, replayedUntilUs?: number): void
   /** Reports that a snapshot of the given time follows, which replaces all earlier records. */
   restarted(us: number): void
-  /** Reports that the past has been loaded. The story contains both the past and all records received since. */
-  backfilled(story: Story): void
+  /** Reports that the past has been loaded. The history contains both the past and all records received since. */
+  backfilled(history: ClusterHistory): void
   /**
    * Reports how far the records lag behind the cluster. The value is 0 if the lag is not noticeable, and undefined
    * while the present is still loading.

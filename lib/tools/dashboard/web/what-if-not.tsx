@@ -13,8 +13,7 @@ interface WhatIfNotProps {
 export function WhatIfNot({ dashboard, sentence, isTabStop }: WhatIfNotProps) {
   const { runs } = dashboard.source
   if (runs === undefined || sentence.tone !== 'harm') return null
-  const actions = sentence.events.filter(event => event.what === 'deed')
-  const findFaults = () => findReportedFaults(runs.shown.faults, actions)
+  const findFaults = () => findReportedFaults(runs.shown.faults, sentence.records)
   if (findFaults().length === 0) return null
   const fork = ({ detail: clickCount }: MouseEvent): void => {
     // The list is redrawn a moment after a fork. Until then, it has buttons for faults that the run no longer has.

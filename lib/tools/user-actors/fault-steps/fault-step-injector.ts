@@ -45,6 +45,7 @@ export class Stepper implements Interceptor {
   readonly #duplicated = new Set<string>()
   readonly #changes: FactChange[] = []
   #isHealed = false
+  #actionCount = 0
 
   constructor(
     cluster: SimulatedCluster,
@@ -194,13 +195,13 @@ export class Stepper implements Interceptor {
   }
 
   #announce({ address, peer, thread }: ActorEvent, sentence: () => string, isDisruptive: boolean): void {
-    this.#cluster.world.observerFeed?.reportAction(
-      isDisruptive ? 'message' : 'release',
-      sentence(),
-      [machineOf(address), machineOf(peer)],
-      isDisruptive,
-      isDisruptive ? thread.departUs() : undefined
-    )
+    const { world } = this.#cluster
+    if (!world.keepsHistory) return
+    const action = isDisruptive ? 'message' : 'release'
+    const targets = [machineOf(address), machineOf(peer)]
+    const id = `${action}-${++this.#actionCount}`
+    const entry = { type: 'action', id, action, text: sentence(), targets, isHarm: isDisruptive || undefined } as const
+    world.record('root/main', entry, isDisruptive ? thread.departUs() : undefined)
   }
 
   /** An actor that is alone on its machine is displayed under the machine's name. */

@@ -8,11 +8,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { setEnvironmentData } from 'node:worker_threads'
-import { describeFault, type Fault, FaultError, faultKindOf, formatFault, Injector } from '../../../faults/index.js'
+import { type Fault, FaultError, faultKindOf, formatFault, Injector } from '../../../faults/index.js'
 import { runSteps, ThreadsHost } from '../../../faults/threads/index.js'
 import { machineOf } from '../../../runtime/actor/index.js'
 import { skipSyncsIn } from '../../../runtime/platform/index.js'
-import { Runtime, TraceMerger } from '../../../runtime/threads/index.js'
+import { HistoryReader, Runtime, TraceMerger } from '../../../runtime/threads/index.js'
 import type { TraceRecord } from '../../../runtime/trace/index.js'
 import {
   type LoadedSystem,
@@ -96,14 +96,16 @@ class Run {
   readonly #injector: Injector
   readonly #checker: RunChecker
   readonly #traceReader = new TraceMerger()
+  readonly #historyReader: HistoryReader | undefined
   readonly #unstarted: Set<string>
   #faults = 0
 
   constructor(options: ThreadsRunOptions, dataDir: string) {
     const { system, compiled, catalogUrl, seed, record } = options
     const ports = { portsOf: () => ({}), memoryBytes: 0, workerUrl: new URL('./system-worker.js', import.meta.url) }
+    const isTraced = record !== undefined
     const runtime = new Runtime(
-      { dataDir, catalogUrl, seed, hungAfterMs: turnTimeoutMs, isTraced: record !== undefined },
+      { dataDir, catalogUrl, seed, hungAfterMs: turnTimeoutMs, isTraced, keepsHistory: isTraced },
       ports
     )
     const logOptions = { file: join(dataDir, 'sightings.jsonl'), beganMs: runtime.beganMs }
@@ -111,6 +113,7 @@ class Run {
     setEnvironmentData(workerConfigKey, { compiled, place: logOptions, calls } satisfies SystemWorkerConfig)
     this.#options = options
     this.#runtime = runtime
+    this.#historyReader = runtime.historyMemory && new HistoryReader(runtime.historyMemory)
     this.#eventLog = new RunEventLog(logOptions)
     this.#checker = new RunChecker(system)
     this.#unstarted = new Set(system.addresses)
@@ -211,14 +214,6 @@ class Run {
         eventLog.append({ what: 'struck' })
         this.#faults++
       }
-      const actionRecord = {
-        what: 'deed',
-        atUs: eventLog.nowUs,
-        deed: fault.action,
-        text: describeFault(fault),
-        targets: fault.targets
-      } as const
-      if (this.#faults > 0) this.#options.record?.({ ...actionRecord, isHarm: isDisruptive })
       await runSteps(this.#injector.inject(fault))
       if (!isDisruptive) eventLog.append({ what: 'healed' })
     } catch (error) {
@@ -234,6 +229,7 @@ class Run {
   async #collectTrace(): Promise<void> {
     const { record } = this.#options
     if (record === undefined) return
+    for (const entry of this.#historyReader?.read() ?? []) record(entry)
     this.#traceReader.poll(await this.#runtime.recollect(this.#traceReader.progress), true)
     while (!this.#traceReader.isDrained)
       for (const item of this.#traceReader.takeRecords(recordsPerBatchMax)) record(item)

@@ -81,3 +81,7 @@ export function historyFrom(records: readonly TraceRecord[]): ClusterHistory {
   history.add(records)
   return history
 }
+
+/** Returns the faults and actions that the records tell, as the diagrams show them. */
+export const actionsIn = (records: readonly TraceRecord[]) =>
+  historyFrom(records).events.filter(event => event.what === 'deed')

@@ -68,8 +68,6 @@ const host = new TestHost({
   }),
   control: fakePort('control', {
     request(_ctx: any, _state: any, call: any) {
-      if (call.method === 'deeds')
-        return [{ what: 'deed', deed: 'kill', text: 'You did it', targets: ['a'], isHarm: true, atUs: 4_000_000 }]
       controlCalls.push(call)
       return call.params.targets[0] === 'nobody' ? reject('refused', 'there is no nobody') : { done: 'killed it' }
     }
@@ -217,7 +215,6 @@ t.test('a stream delivers past and new records, and resumes after an interruptio
   const awaitRecord = (description: string, pattern: (record: any) => boolean) =>
     until(description, async () => records().some(pattern), 60_000)
   await awaitRecord('the existing object is streamed', ({ key }) => key === 'configmaps/default/old')
-  await awaitRecord('the earlier action is streamed', ({ text }) => text === 'You did it')
   put('secrets/default/s', {
     apiVersion: 'v1',
     kind: 'Secret',

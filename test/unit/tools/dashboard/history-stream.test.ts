@@ -76,6 +76,7 @@ t.test('the history drops old records but keeps the current state', async t => {
     readBack(history.base().join('')).map(({ what, key }) => [what, key]),
     [
       ['gap', undefined],
+      ['snapshot', undefined],
       ['object', 'a'],
       ['object', 'b']
     ]
@@ -85,7 +86,12 @@ t.test('the history drops old records but keeps the current state', async t => {
   const base = readBack(history.base().join(''))
   t.hasStrict(
     base,
-    [{ what: 'gap', messages: 3 }, { key: 'a', object: { data: { now: 'new' } } }, { key: 'c' }],
+    [
+      { what: 'gap', messages: 3 },
+      { what: 'snapshot', atUs: 4 },
+      { key: 'a', object: { data: { now: 'new' } } },
+      { key: 'c' }
+    ],
     'a deleted object is not in the base state'
   )
   const many = Array.from({ length: 50 }, (_, at) => message(at + 1))
@@ -105,7 +111,7 @@ t.test('when old records are compacted, Kubernetes Events are listed after the o
   ])
   history.add(2_000, [])
   t.strictSame(
-    readBack(history.base().join('')).map(({ key }) => key),
+    readBack(history.base().join('')).flatMap(({ key }) => key ?? []),
     ['pods/default/a', 'pods/default/b', 'events/default/a', 'events/default/b']
   )
 })
@@ -173,5 +179,5 @@ t.test('every reader gets all clock records, including those of evicted batches'
   buffer.add(0, clocks.slice(0, 2))
   buffer.add(1000, clocks.slice(2))
   t.strictSame(readBack(buffer.snapshot(10).join('')), clocks)
-  t.strictSame(readBack(buffer.before(buffer.next).join('')), clocks)
+  t.strictSame(readBack(buffer.before(buffer.next).join('')), [{ what: 'snapshot', atUs: 2 }, ...clocks])
 })

@@ -3,6 +3,7 @@
 
 import t from 'tap'
 import { formatTraceLine, traceVersion } from '../../../../lib/runtime/trace/index.js'
+import { election, fault } from '../../observability/history/story/entries.js'
 import { openTrace, unlessChromium } from './browser.js'
 
 const timeout = 60_000
@@ -23,18 +24,13 @@ const store = (atUs, machine, role, term, leader, more = {}) => {
 }
 const records = [
   store(1000, 'control-0', 'leader', 1, 'control-0/store'),
+  election(1000, 'control-0/store', 1),
   store(1000, 'control-1', 'follower', 1, 'control-0/store'),
   store(1000, 'control-2', 'follower', 1, 'control-0/store'),
-  {
-    what: 'deed',
-    atUs: 4_000_000,
-    deed: 'kill',
-    text: 'You cut the power of control-0',
-    targets: ['control-0'],
-    isHarm: true
-  },
+  fault(4_000_000, 'You cut the power of control-0', 'down', ['control-0']),
   store(4_000_000, 'control-0', 'leader', 1, 'control-0/store', { state: 'down', reason: 'power lost' }),
   store(4_006_000, 'control-2', 'leader', 2, 'control-2/store'),
+  election(4_006_000, 'control-2/store', 2, [{ type: 'fault', id: 'kill-1' }]),
   ...[5, 6, 7, 8].map(s => ({
     what: 'deed',
     atUs: s * 1_000_000,
@@ -46,7 +42,7 @@ const records = [
   {
     what: 'deed',
     atUs: 9_000_000,
-    deed: 'kill',
+    deed: 'drop',
     text: 'You kill <img src=x onerror=alert(1)>',
     targets: [],
     isHarm: true

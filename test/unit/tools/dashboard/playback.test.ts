@@ -85,7 +85,7 @@ t.test('viewing an earlier time pauses the playground, and performing an action 
   runFrames()
   t.strictSame([play.displayedUs.value, play.playheadUs.value, play.speed.value], [second, undefined, 0.05])
   t.strictSame(
-    play.story.sentences().map(({ text }) => text),
+    play.sentences().map(({ text }) => text),
     [`Deed at ${second}`]
   )
   t.match(play.notice.value, { text: /done/, isError: false })
@@ -94,9 +94,9 @@ t.test('viewing an earlier time pauses the playground, and performing an action 
 t.test('an action in the past keeps the future in a second run, and the views can switch between both', async t => {
   const runs = { shown: { nowUs: 2 * second, hasActionsAfter: () => false }, keepOriginal() {}, switchRuns() {} }
   const { play, listener } = open({ kind: 'playground', runs })
-  const shown = () => [play.displayedUs.value, play.history.untilUs, play.story.sentences().map(({ atUs }) => atUs)]
+  const shown = () => [play.displayedUs.value, play.history.untilUs, play.sentences().map(({ atUs }) => atUs)]
   await play.perform({ action: 'kill', targets: ['a'] })
-  t.equal(play.forks.otherStory.value, undefined, 'an action in the present does not fork')
+  t.equal(play.forks.otherHistory.value, undefined, 'an action in the present does not fork')
   play.seekTo(second)
   await play.perform({ action: 'kill', targets: ['a'] })
   listener.rewound(second)

@@ -16,7 +16,7 @@ async function run(text, seed = 1) {
     record: record => records.push(record)
   })
   const measures = Object.fromEntries(report.measures.map(measure => [measure.name, measure]))
-  const faultUs = records.find(({ what }) => what === 'deed')?.atUs
+  const faultUs = records.find(({ entry }) => entry?.type === 'fault')?.atUs
   const msUntil = isChange => (records.find(record => record.atUs >= faultUs && isChange(record)).atUs - faultUs) / 1000
   return { report, measures, msUntil }
 }

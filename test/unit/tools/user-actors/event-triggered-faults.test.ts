@@ -10,6 +10,7 @@ import {
   SystemPlayground
 } from '../../../../lib/tools/dashboard/playground/index.js'
 import { formatSteps, parseSteps, validateSteps } from '../../../../lib/tools/user-actors/fault-steps/index.js'
+import { actionsIn } from '../../observability/history/trace-record-builders.js'
 import { actorsImport, loadSource, registerSource, simulateSeed } from './fixture-run-user-files.js'
 
 /** In each of two rounds, `a` sends to `b`, saves, and sends to `c`. Each actor logs what it receives or recovers. */
@@ -190,8 +191,8 @@ t.test('a playground link replays event-triggered faults, and the playground des
   const steps = 'kill:a/one@saved.1:1ms,hold:a/one@send.note.2:9000ms'
   const run = simulateSeed(system, 3, { steps: parseSteps(steps) })
   const link = readLink(formatLink({ seed: 3, deeds: run.strikes, steps })) as PlaygroundLink
-  const actions: string[] = []
-  const record = entry => entry.what === 'deed' && entry.deed !== 'heal' && actions.push(entry.text)
+  const records = []
+  const record = added => records.push(added)
   const playground = new SystemPlayground({
     system,
     supervisorOf,
@@ -202,6 +203,7 @@ t.test('a playground link replays event-triggered faults, and the playground des
   })
   playground.run(run.endUs)
   t.equal(playground.hash, run.traceHash)
+  const actions = actionsIn(records).flatMap(({ deed, text }) => (deed === 'heal' ? [] : text))
   t.strictSame(actions, [
     'a crashes right after it saves round=1, and restarts at once',
     "a's note (round=2) to b is held back for 9.0s",

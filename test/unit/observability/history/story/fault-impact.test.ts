@@ -12,7 +12,8 @@ import {
   FaultImpactTracker,
   isSettled
 } from '../../../../../lib/observability/history/story/index.js'
-import type { ActionRecord, TraceRecord } from '../../../../../lib/runtime/trace/index.js'
+import type { TraceRecord } from '../../../../../lib/runtime/trace/index.js'
+import * as entries from './entries.js'
 
 const ms = 1_000
 const faultUs = 1_000 * ms
@@ -42,7 +43,6 @@ const message = (atUs: number, overrides: object): TraceRecord => ({
   },
   ...overrides
 })
-const writeResponse = (atUs: number): TraceRecord => message(atUs, { text: 'succeeded true' })
 const web = (atUs: number, readyReplicas: number): TraceRecord => ({
   ...{ what: 'object', atUs, revision: atUs, key: 'statefulsets/default/web' },
   object: {
@@ -53,25 +53,15 @@ const web = (atUs: number, readyReplicas: number): TraceRecord => ({
     status: { readyReplicas }
   }
 })
-const kill: ActionRecord = {
-  what: 'deed',
-  atUs: faultUs,
-  deed: 'kill',
-  text: 'You kill a/store',
-  targets: ['a/store'],
-  isHarm: true
-}
-const before = [
-  store(1, 'a', 'leader', 'a'),
-  store(2, 'b', 'follower', 'a'),
-  store(3, 'c', 'follower', 'a'),
-  web(4, 1),
-  writeResponse(5)
-]
+const kill = { id: 'kill-1', atUs: faultUs, deed: 'kill', targets: ['a/store'], isHarm: true }
+const killEntry = entries.fault(faultUs, 'You kill a/store', 'down', ['a/store'])
+const before = [store(1, 'a', 'leader', 'a'), store(2, 'b', 'follower', 'a'), store(3, 'c', 'follower', 'a'), web(4, 1)]
 const election = [
   store(faultUs + ms, 'a', 'leader', 'a', 'down'),
   store(faultUs + 2 * ms, 'b', 'follower', ''),
-  store(faultUs + 6 * ms, 'b', 'leader', 'b')
+  entries.component(faultUs + 2 * ms, 'b/store', 'lost leader'),
+  store(faultUs + 6 * ms, 'b', 'leader', 'b'),
+  entries.election(faultUs + 6 * ms, 'b/store', 2)
 ]
 const restart = store(faultUs + 300 * ms, 'a', 'follower', 'b')
 const written = { isAffected: true, atUs: faultUs + 9 * ms }
@@ -85,7 +75,7 @@ function impactOf(
   write: FaultImpact['write'] = written
 ): FaultImpact {
   const tracker = new FaultImpactTracker()
-  tracker.add([...before, action, ...records, message(faultUs + 5_000 * ms, {})].sort((a, b) => a.atUs - b.atUs))
+  tracker.add([...before, killEntry, ...records, message(faultUs + 5_000 * ms, {})].sort((a, b) => a.atUs - b.atUs))
   return tracker.impactOf(action, endUs ?? undefined, write)
 }
 
@@ -97,7 +87,7 @@ const reportLines = (impact: FaultImpact, activeFaults: string[] = []): string[]
 t.test(
   'the impact report for a killed leader gives the time to detection, a new leader, the first write and recovery',
   async t => {
-    const impact = impactOf([...election, writeResponse(faultUs + ms / 2), writeResponse(faultUs + 9 * ms), restart])
+    const impact = impactOf([...election, restart])
     t.strictSame(reportLines(impact), [
       'noticed after 2 ms',
       'new leader after 6 ms: b/store',
@@ -138,17 +128,19 @@ t.test('a pre-existing problem is ignored when judging recovery after a fault, b
 })
 
 t.test('recovery requires a successful write through the API, not only one to the store', async t => {
-  const records = [...election, writeResponse(faultUs + 9 * ms), restart]
+  const records = [...election, restart]
   t.equal(impactOf(records, faultUs, kill, rejected).recoveredUs, undefined)
   const late = impactOf(records, faultUs, kill, { ...rejected, atUs: faultUs + 800 * ms })
   t.strictSame(reportLines(late).slice(2), ['first write after 800 ms', 'recovered after 800 ms'])
 })
 
 t.test('the report omits milestones that do not apply to the fault', async t => {
+  const state = { replicas: '1', readyPods: '0' }
+  const lostPod = entries.write(faultUs + 20 * ms, 'StatefulSet.apps/default/web', ['readyPods', 'settled'], state, {
+    from: 'a/statefulset-controller'
+  })
   const linesOf = (target: string, isAffected: boolean): string[] =>
-    milestoneLines(
-      impactOf([web(faultUs + 20 * ms, 0)], null, { ...kill, targets: target.split(' ') }, { ...written, isAffected })
-    )
+    milestoneLines(impactOf([lostPod], null, { ...kill, targets: target.split(' ') }, { ...written, isAffected }))
   t.strictSame(linesOf('a/apiserver', true), ['first write after 9 ms'])
   t.strictSame(linesOf('c/store', true), ['first write after 9 ms'])
   t.strictSame(linesOf('worker-1/kube-proxy', false), [])
@@ -158,7 +150,7 @@ t.test('the report omits milestones that do not apply to the fault', async t => 
 
 t.test('recovery is not reported until the record stream reaches the time of the fault', async t => {
   const tracker = new FaultImpactTracker()
-  tracker.add([...before, kill, message(faultUs + 5_000 * ms, {})])
+  tracker.add([...before, killEntry, message(faultUs + 5_000 * ms, {})])
   t.equal(tracker.impactOf(kill, faultUs, { isAffected: false }, faultUs - ms).recoveredUs, undefined)
 })
 
@@ -217,7 +209,13 @@ t.test('the report shows the time of the cluster if the clock is advanced, and t
     clusterMs: atUs / ms + aheadMs,
     scale: 1
   })
-  const impact = impactOf([clock(0, 0), ...election, clock(faultUs + 100 * ms, 60_000), restart])
+  const impact = impactOf([
+    clock(0, 0),
+    ...election,
+    clock(faultUs + 100 * ms, 60_000),
+    restart,
+    entries.component(restart.atUs, 'a/store', 'restarted')
+  ])
   t.strictSame(reportLines(impact).slice(1), [
     'new leader after 6 ms: b/store',
     'first write after 9 ms',
@@ -228,18 +226,22 @@ t.test('the report shows the time of the cluster if the clock is advanced, and t
 })
 
 t.test('a component that exits has noticed the fault, unless the fault killed it', async t => {
-  const scheduler = (atUs: number, machine: string, state = 'running'): TraceRecord =>
-    ({ ...actorFacts(atUs, `${machine}/scheduler`, 'scheduler', { leader: true }), state }) as TraceRecord
-  const records = [scheduler(9, 'a'), scheduler(faultUs + 11 * ms, 'a', 'down'), scheduler(faultUs + 35 * ms, 'b')]
-  for (const [deed, target, afterMs] of [
-    ['kill', 'a/apiserver', 11],
-    ['partition', 'a', 11],
-    ['kill', 'a/scheduler', 35],
-    ['kill', 'a', 35]
-  ] as const)
-    t.equal(
-      impactOf(records, null, { ...kill, deed, targets: [target] }).noticedUs,
-      faultUs + afterMs * ms,
-      `${deed} ${target}`
-    )
+  const lease = 'Lease.coordination.k8s.io/kube-system/kube-scheduler'
+  const noticedMs = (address: string): number => {
+    const causes = [{ type: 'exit', address, withinMs: 1_000 }]
+    const records = [
+      actorFacts(9, 'a/scheduler', 'scheduler', { leader: true }),
+      entries.component(faultUs + 11 * ms, address, 'exited', { reason: 'failed', causes }),
+      entries.write(faultUs + 35 * ms, lease, ['holder'], { holder: 'b' }, { from: 'b/scheduler' })
+    ]
+    return (impactOf(records, null, { ...kill, targets: ['a'] }).noticedUs - faultUs) / ms
+  }
+  t.equal(noticedMs('a/scheduler'), 11)
+  t.equal(noticedMs('a/store'), 35)
+})
+
+t.test('the times count from the entry of the fault, which follows its request', async t => {
+  const impact = impactOf(election, null, { ...kill, atUs: faultUs - 40 * ms })
+  t.equal(impact.fromUs, faultUs)
+  t.match(new FaultReportLines().next(impact, true)[0], /^ +0 ms {2}You kill a's store$/)
 })

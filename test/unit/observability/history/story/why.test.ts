@@ -5,7 +5,7 @@ import {
   explainObjectAt,
   explainSentence,
   FaultImpactTracker,
-  Story
+  storyOf
 } from '../../../../../lib/observability/history/story/index.js'
 import { Playground } from '../../../../../lib/tools/dashboard/playground/index.js'
 import { messagesOfSteps } from '../../../../../lib/tools/dashboard/views/index.js'
@@ -26,12 +26,10 @@ playground.perform({ action: 'kill', targets: [leader] })
 playground.run(109 * second)
 
 const history = historyFrom(records)
-const story = new Story(history)
-story.add(records)
 const answerTo = pattern =>
   explainSentence(
     history,
-    story.sentences().findLast(({ text }) => pattern.test(text))
+    storyOf(history).findLast(({ text }) => pattern.test(text))
   )
 const textsOf = ({ shortChain }) => shortChain.map(({ text }) => text)
 const podKey = history
@@ -42,11 +40,12 @@ t.test('a sentence leads to the fault that the record gives as its cause, and to
   t.match(textsOf(answerTo(/worker-1 is NotReady/)), [/^You killed worker-1/, /marked worker-1 unreachable/])
   t.notMatch(textsOf(answerTo(/worker-1 is NotReady/)).join(), /worker-2/)
   t.match(textsOf(answerTo(/store becomes leader/)), [/^You killed control-/, /became the leader/])
+  t.match(textsOf(answerTo(/store restarts/)), [/^You killed control-/])
   t.match(textsOf(answerTo(/scheduler becomes leader/)), [/took Lease kube-scheduler/])
 })
 
 t.test('a sentence without a recorded cause says so', async t => {
-  t.hasStrict(answerTo(/store is running again/), { note: 'The record has no cause for this.' })
+  t.hasStrict(answerTo(/stores start/), { note: 'The record has no cause for this.' })
   t.match(answerTo(/^You kill worker-1/), { shortChain: [{ type: 'fault' }], note: /from outside/ })
   const released = historyFrom(records.filter(({ what }) => what !== 'history'))
   t.match(explainObjectAt(released, podKey, history.untilUs).note, /no causes/)
@@ -69,10 +68,16 @@ t.test('the messages of a chain are those of its writes', async t => {
 
 t.test('a fault is not reported as noticed because of a reaction to an earlier fault', async t => {
   const tracker = new FaultImpactTracker()
-  const noticedUs = story.sentences().find(({ text }) => text === 'worker-1 is NotReady').atUs
+  const noticedUs = storyOf(history).find(({ text }) => text === 'worker-1 is NotReady').atUs
   // The API server records the cause of a write a moment after the write is visible.
   tracker.add(records.filter(({ atUs }) => atUs <= noticedUs + second))
-  const [kill, pause] = records.filter(({ what, isHarm }) => what === 'deed' && isHarm)
+  const [kill, pause] = history.causes.at().faults.started.map(({ atUs, entry: { id, action, targets } }) => ({
+    id,
+    atUs,
+    deed: action,
+    targets,
+    isHarm: true
+  }))
   t.equal(tracker.impactOf(kill, undefined, { isAffected: false }).noticedUs, noticedUs)
   t.hasStrict(tracker.impactOf(pause, undefined, { isAffected: false }), { noticedUs: undefined, hasReactions: true })
 })

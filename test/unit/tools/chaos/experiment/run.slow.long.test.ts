@@ -5,6 +5,7 @@ import t from 'tap'
 import { runInSimulator } from '../../../../../lib/hosts/simulator/node/run-chaos-experiment.js'
 import { formatJunitReport, readExperiment, reportLines } from '../../../../../lib/tools/chaos/experiment/index.js'
 import { isLong } from '../../../../support/long.js'
+import { actionsIn } from '../../../observability/history/trace-record-builders.js'
 
 const folder = 'examples/chaos'
 const load = name => readFileSync(`${folder}/${name}`, 'utf8')
@@ -12,11 +13,11 @@ const smallCluster = 'cluster: { nodes: 1, stores: 1 }\n'
 const configMap = value => `{ apiVersion: v1, kind: ConfigMap, metadata: { name: c }, data: { is: ${value} } }`
 
 async function runExperiment(text, options = {}) {
-  const actions = []
-  const record = record => void (record.what === 'deed' && actions.push(record.deed))
+  const records = []
+  const record = record => void (record.what === 'history' && records.push(record))
   return {
     ...(await runInSimulator(readExperiment('x.yaml', text, load), { seed: 1, record, ...options })),
-    deeds: actions
+    deeds: actionsIn(records).map(({ deed }) => deed)
   }
 }
 

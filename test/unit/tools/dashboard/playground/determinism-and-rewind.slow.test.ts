@@ -6,6 +6,7 @@ import { ClusterHistory } from '../../../../../lib/observability/history/cluster
 import { matchesSearchTerms, parseSearchTerms } from '../../../../../lib/runtime/trace/index.js'
 import { Playground, PlaygroundPlayer, playgroundFactory } from '../../../../../lib/tools/dashboard/playground/index.js'
 import { activityOf } from '../../../../../lib/tools/dashboard/views/index.js'
+import { actionsIn } from '../../../observability/history/trace-record-builders.js'
 import { playgroundActors, webManifest } from './fixture-cluster.js'
 
 const second = 1_000_000
@@ -60,7 +61,7 @@ t.test('a user can apply objects, kill the leader to cause an election, and dele
   t.equal(leadersOf(records).length, 2, 'a new leader is elected')
   t.not(leadersOf(records)[1], first)
   t.hasStrict(
-    records.filter(({ what }) => what === 'deed').map(({ text, isHarm }) => [text, isHarm]),
+    actionsIn(records).map(({ text, isHarm }) => [text, isHarm]),
     [
       ['You apply objects', false],
       [`You cut the power of ${first}`, true]
@@ -171,17 +172,14 @@ t.test('a timed kill of `store:leader` waits until there is a leader, and ends a
   )
   playground.run(playground.nowUs + 0.9 * second)
   const [leader] = leadersOf(records)
-  t.hasStrict(
-    records.find(({ what }) => what === 'deed'),
-    { text: `You kill ${leader}`, targets: [leader] }
-  )
+  t.hasStrict(actionsIn(records)[0], { text: `You kill ${leader}`, targets: [leader] })
   t.equal(history.actorAt(leader, playground.nowUs)?.state, 'down')
   playground.run(playground.nowUs + 0.3 * second)
   t.equal(history.actorAt(leader, playground.nowUs)?.state, 'running')
 
   const from = records.length
   playground.perform({ action: 'pause', targets: ['scheduler'] })
-  t.hasStrict(records.slice(from), [{ what: 'deed' }, { what: 'history' }, { what: 'actor', state: 'paused' }])
+  t.hasStrict(records.slice(from), [{ what: 'history' }, { what: 'actor', state: 'paused' }])
 })
 
 t.test('an invalid action is rejected and not recorded', async t => {
@@ -196,7 +194,7 @@ t.test('an invalid action is rejected and not recorded', async t => {
   ]
   for (const [action, text] of rows) t.match(playground.perform(action).value, { ok: false, text }, text.source)
   t.strictSame(playground.performedActions, [])
-  t.notOk(records.some(({ what }) => what === 'deed'))
+  t.strictSame(actionsIn(records), [])
 })
 
 const script = [

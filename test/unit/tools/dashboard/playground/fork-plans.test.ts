@@ -53,10 +53,10 @@ t.test('two runs diverge at the first action or step that only one of them has',
   })
 })
 
-t.test('a sentence belongs to the next fault with its text', async t => {
-  const faults = [stepFault(1, 100), stepFault(3, 900)]
-  t.strictSame(findReportedFaults(faults, [{ atUs: 900, text: 'kill' }]), [faults[1]])
-  t.strictSame(findReportedFaults(faults, [{ atUs: 100, text: 'cut' }]), [])
+t.test('a sentence belongs to the next fault with the ID of its entry', async t => {
+  const faults = [stepFault(1, 100), stepFault(3, 900)].map(fault => ({ ...fault, entryId: 'kill-1' }))
+  t.strictSame(findReportedFaults(faults, [{ atUs: 900, entry: { type: 'fault', id: 'kill-1' } }]), [faults[1]])
+  t.strictSame(findReportedFaults(faults, [{ atUs: 100, entry: { type: 'fault', id: 'cut-2' } }]), [])
 })
 
 t.test('a link holds both runs, and its released fields describe the shown one', async t => {

@@ -4,7 +4,7 @@
 import t from 'tap'
 import { supervisorOf } from '../../../../../actors/supervisor.js'
 import { ClusterHistory } from '../../../../../lib/observability/history/cluster/index.js'
-import { Story, verdictAt } from '../../../../../lib/observability/history/story/index.js'
+import { storyOf, verdictAt } from '../../../../../lib/observability/history/story/index.js'
 import type { TraceRecord } from '../../../../../lib/runtime/trace/index.js'
 import { type PlaygroundLink, readLink, SystemPlayground } from '../../../../../lib/tools/dashboard/playground/index.js'
 import { machineListAt } from '../../../../../lib/tools/dashboard/views/index.js'
@@ -44,14 +44,12 @@ t.test('a user’s actor with the name of a built-in component is still shown as
     { ...userActor, atUs: 4, facts: {}, state: 'down', reason: 'killed' }
   ]
   const history = new ClusterHistory()
-  const story = new Story(history)
   history.add(records)
-  story.add(records)
   t.hasStrict(machineListAt(history, 3).control, [
     { name: 'client', components: [{ name: 'store', facts: 'role leader, count 2' }] }
   ])
   t.strictSame(
-    story.sentences().map(({ text }) => text),
-    ["client's store reports role leader, count 1", "client's store: is tired", "client's store dies: killed"]
+    storyOf(history).map(({ text }) => text),
+    ["client's store reports role leader, count 1", "client's store: is tired"]
   )
 })

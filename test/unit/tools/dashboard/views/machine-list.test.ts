@@ -8,7 +8,6 @@ import {
   formatNameList,
   leadersAt
 } from '../../../../../lib/observability/history/story/index.js'
-import { describeNetworkChange } from '../../../../../lib/observability/history/story/network-sentences.js'
 import { formatCount } from '../../../../../lib/runtime/std/index.js'
 import {
   currentSentenceIndex,
@@ -164,24 +163,6 @@ t.test('a scheduler that has lost its Lease leads for as long as it runs', async
   const statusesWith = state => [...leadersAt(historyFrom({ ...old, state }, successor), 10).values()]
   t.strictSame(statusesWith('paused'), ['believes', 'leads'])
   t.strictSame(statusesWith('running'), ['leads', 'leads'])
-})
-
-t.test('each change in which machines can reach each other gets a readable description', async t => {
-  const machines = ['a', 'b', 'c', 'd']
-  const partition = (group, others) =>
-    group.flatMap(item => others.flatMap(other => [`${item}>${other}`, `${other}>${item}`]))
-  const cases = [
-    [[], [], ''],
-    [[], partition(['a'], ['b', 'c', 'd']), 'a is cut off from all others'],
-    [[], partition(['a', 'b'], ['c', 'd']), 'c and d are cut off from the others'],
-    [[], ['a>b'], 'a can no longer reach b'],
-    [[], ['a>b', 'b>a'], 'a and b can no longer reach each other'],
-    [[], ['a>b', 'a>c'], 'a can no longer reach b and c'],
-    [[], ['a>b', 'c>d', 'd>c'], '2 links between machines are cut'],
-    [['a>b', 'c>d'], ['c>d'], 'a can reach b again'],
-    [['a>b'], [], 'All machines can reach each other again']
-  ]
-  for (const [before, now, sentence] of cases) t.equal(describeNetworkChange(before, now, machines), sentence)
 })
 
 t.test('the visible time window contains the selected time, and moves only when necessary', async t => {
