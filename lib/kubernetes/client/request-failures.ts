@@ -38,6 +38,7 @@ const verbs = { GET: 'read', POST: 'create', PUT: 'update', PATCH: 'update', DEL
 /** It is the owner that waits for the creation of a dependent, and nothing waits for an Event. */
 function taskOf({ method, subresource, subject: [resource, metadata] }: ObjectRequest): Task | undefined {
   const object = { apiVersion: apiVersionOf(resource), kind: resource.kind, metadata } as ApiObject
+  if (subresource === 'finalize') return { object, action: 'finalize' }
   if (subresource !== undefined) return { object, action: `${verbs[method]} the ${subresource} of` }
   const owner = method === 'POST' ? controllerOf(object) : undefined
   if (owner !== undefined) {

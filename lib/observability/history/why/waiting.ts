@@ -28,9 +28,27 @@ export function findWaiting(view: ClusterView, subject: string): Waiting[] {
   for (const object of objects) {
     const { found, waitsFor } = waitingOf(view, object, subject)
     for (const item of found) if (!waiting.some(({ text }) => text === item.text)) waiting.push(item)
-    for (const other of waitsFor) if (objects.size < objectsMax) objects.add(other)
+    const dependent = found.some(hasCause) ? undefined : findHeldDependent(view, object)
+    for (const other of [...waitsFor, ...(dependent === undefined ? [] : [dependent])])
+      if (objects.size < objectsMax) objects.add(other)
   }
   return waiting
+}
+
+const hasCause = ({ faults, hold }: Waiting): boolean => faults.length > 0 || (hold?.causes.length ?? 0) > 0
+
+/** Returns a dependent on which a request of its owner's controller fails, such as a pod that keeps its finalizer. */
+function findHeldDependent(view: ClusterView, owner: string): string | undefined {
+  const { history } = view
+  const { kind, namespace, name } = parseObjectName(owner)
+  const controllers = needsOf(owner, stateOf(view, owner) ?? {}, undefined).map(({ component }) => component)
+  const isHeld = ({ entry }: Recorded<HoldEntry>): boolean =>
+    entry.line === undefined && controllers.includes(entry.holder)
+  for (const object of history.objects()) {
+    if (history.lastWriteOf(object)?.entry.state?.owner !== `${kind}/${name}`) continue
+    if (parseObjectName(object).namespace === namespace && history.holdsOn(object).some(isHeld)) return object
+  }
+  return undefined
 }
 
 /** Returns what an object itself waits for, without following that to other objects. */
@@ -63,11 +81,14 @@ function waitingOf(view: ClusterView, object: string, subject: string): { found:
     const { holder, text, causes = [], author = describeActor(record.address) } = record.entry
     const sentence = toSentence(`${author} ${fillIn(text, object, subject)}${describeLine(history, record)}`)
     found.push({ object, text: sentence, component: holder, faults: [], hold: { record, causes } })
+    if (record.entry.line === 'statuses') found.push(...rulesOn(view, object, holder))
     waitsFor.push(...(record.entry.waitsFor ?? []))
   }
   if (state?.unschedulable !== undefined) found.push(...refusedEvictions(view, object, subject))
   found.push(...faultsOnPod(view, object, subject))
   if (parseObjectName(object).kind === 'Endpoints') waitsFor.push(object.replace('Endpoints', 'Service'))
+  if (parseObjectName(object).kind === 'Node' && state?.Ready !== 'True')
+    waitsFor.push(`Lease.coordination.k8s.io/kube-node-lease/${parseObjectName(object).name}`)
   // A pod on a failed node is evicted only after that node has been tainted.
   const isOnFailedNode = nodeState !== undefined && nodeState.Ready !== 'True' && state?.terminating === undefined
   if (node !== undefined && isOnFailedNode) waitsFor.push(node)
@@ -96,6 +117,13 @@ function faultsOnPod({ history }: ClusterView, object: string, subject: string):
     const text = pods.includes(object) ? podFaultTexts[effect] : undefined
     return text === undefined ? [] : [{ object, text: fillIn(text, object, subject), faults: [fault] }]
   })
+}
+
+/** A request that a rule delays, or that its client repeats, has not failed yet. So no hold names that rule. */
+function rulesOn({ history }: ClusterView, object: string, client: string): Waiting[] {
+  const faults = history.faults.active.filter(({ hits }) => hits.has(client)).map(({ fault }) => fault)
+  const text = `A fault of the API has affected requests of ${describeActor(client)}.`
+  return faults.length === 0 ? [] : [{ object, text, component: client, faults }]
 }
 
 /** Returns what the API server has refused since a node was cordoned, for the pods that are still on it. */

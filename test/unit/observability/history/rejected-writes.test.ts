@@ -131,3 +131,22 @@ t.test('a write that only lost its response is not said to fail', async t => {
   cluster.wait(25)
   t.strictSame(waitsOf(cluster, 'pod/web'), [])
 })
+
+t.test('an answer goes on to a dependent, to a Lease, and to a rule that holds a status back', async t => {
+  const cluster = new WorkloadCluster()
+  reject(cluster, 'job-controller', 'pods', 'patch')
+  const template = templateOf('work', { 'kabuki.dev/run-seconds': '2' }, { restartPolicy: 'Never' })
+  cluster.request('POST', `${batch}/jobs`, { metadata: { name: 'work' }, spec: { template } })
+  cluster.wait(10)
+  assertWait(t, cluster, 'job/work', /job-controller cannot update pod work-/, 'job-controller-pods')
+
+  cluster.inject('api', 'worker-1/kubelet', { resource: 'pods/status', delayMs: 600_000, id: 'delay' })
+  cluster.createPod('web', { nodeName: 'worker-1' })
+  cluster.wait(5)
+  assertWait(t, cluster, 'pod/web', /has affected requests of worker-1's kubelet/, 'delay')
+
+  for (const resource of ['leases', 'nodes/status'])
+    cluster.inject('api', 'worker-2/kubelet', { resource, fail: 403, id: resource })
+  cluster.wait(60)
+  assertWait(t, cluster, 'node/worker-2', /cannot (read|update) Lease worker-2/, 'leases')
+})
