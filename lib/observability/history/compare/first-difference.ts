@@ -1,15 +1,21 @@
-// Finds the first important change that only one of two runs has.
+// Finds the first important change that only one of two runs has. It is the comparison of a study, with one run on each
+// side.
 //
-// One pair of runs cannot tell a rule from luck. So a change counts only if the other run lacks it for much longer than
-// the periods of the components could explain.
+// One pair of runs cannot tell a rule from luck, and components act on periods of their own. So a change that both runs
+// have is never named, however far apart its times are.
 
 import type { History, Recorded } from '../why/index.js'
+import { type ChangeSeries, changeSeriesOf, changeTimesOf, shiftMsMax } from './change-series.js'
+import { withoutCounterparts } from './counterparts.js'
 import { describeOccurrence } from './explain-occurrence.js'
 import { type Occurrence, type Outline, outlineOf } from './outline.js'
+import { separationOf, varies } from './separation.js'
+
+type Side = 'left' | 'right'
 
 export interface FirstDifference {
   /** The run that has the change. */
-  readonly side: 'left' | 'right'
+  readonly side: Side
   readonly atUs: number
   /** The object, as `Kind.group/namespace/name`, or the name of a replicated component, such as `store`. */
   readonly object: string
@@ -17,40 +23,48 @@ export interface FirstDifference {
   readonly occurrence: Occurrence
 }
 
-/** A kubelet reports its pods this often. */
-const shiftMsMax = 10_000
-/** The other run gets at least this long to follow, so a change at the very end of the period does not count yet. */
-const followMsMin = 1_000
-
-/** Both runs must have reached the end of the period. */
-export function findFirstDifference(
-  left: History,
-  right: History,
-  { fromUs, untilUs }: { readonly fromUs: number; readonly untilUs: number }
-): FirstDifference | undefined {
-  const period = { fromMs: fromUs / 1000, untilMs: untilUs / 1000, timeOf: ({ atUs }: Recorded) => atUs / 1000 }
-  const leftOutline = outlineOf(left, period)
-  const rightOutline = outlineOf(right, period)
-  const [first] = [
-    ...unmatched(leftOutline, rightOutline).map(occurrence => ({ side: 'left', history: left, occurrence }) as const),
-    ...unmatched(rightOutline, leftOutline).map(occurrence => ({ side: 'right', history: right, occurrence }) as const)
-  ].sort(({ occurrence: a }, { occurrence: b }) => a.atMs - b.atMs || a.record.position - b.record.position)
-  if (first === undefined) return undefined
-  const { side, history, occurrence } = first
-  if (period.fromMs + occurrence.atMs + followMsMin > period.untilMs) return undefined
-  const atUs = Math.round(fromUs + occurrence.atMs * 1000)
-  return {
-    side,
-    atUs,
-    object: occurrence.record.entry.object,
-    text: describeOccurrence(history, occurrence),
-    occurrence
-  }
+export interface RunComparison {
+  readonly difference: FirstDifference | undefined
+  /** The longest delay among the changes that both runs have, and the run in which it comes later. */
+  readonly delay: { readonly side: Side; readonly ms: number } | undefined
 }
 
-/** Returns the first occurrence of each kind of change that has no counterpart. */
-const unmatched = (outline: Outline, other: Outline): Occurrence[] =>
-  [...outline].flatMap(([key, occurrences]) => {
-    const counterpartMs = (index: number): number => other.get(key)?.[index]?.atMs ?? Number.POSITIVE_INFINITY
-    return occurrences.find(({ atMs }, index) => counterpartMs(index) > atMs + shiftMsMax) ?? []
+const otherSide = (side: Side): Side => (side === 'left' ? 'right' : 'left')
+const leaderOf = (series: ChangeSeries): Side => (separationOf(series).lower === 'A' ? 'left' : 'right')
+const gapMsOf = ({ a: [leftMs = 0], b: [rightMs = 0] }: ChangeSeries): number => Math.abs(leftMs - rightMs)
+
+/** Both runs must have reached the end of the period. They have the same cluster, so their nodes are told apart. */
+export function compareRuns(
+  histories: Readonly<Record<Side, History>>,
+  { fromUs, untilUs }: { readonly fromUs: number; readonly untilUs: number }
+): RunComparison {
+  const period = { fromMs: fromUs / 1000, untilMs: untilUs / 1000, timeOf: ({ atUs }: Recorded) => atUs / 1000 }
+  const outlineOfSide = (side: Side): Outline => outlineOf(histories[side], period, { keepsNodesApart: true })
+  const outlines = { left: outlineOfSide('left'), right: outlineOfSide('right') }
+  const differing = changeSeriesOf([changeTimesOf(outlines.left)], [changeTimesOf(outlines.right)]).filter(varies)
+  const lacking = differing.filter(series => !Number.isFinite(gapMsOf(series)))
+  const delay = findLongestDelay(differing.filter(series => Number.isFinite(gapMsOf(series))))
+  const first = findFirstUnshared(outlines, lacking)
+  // The other run may still follow a change at the very end of the period.
+  if (first === undefined || period.fromMs + first.occurrence.atMs + shiftMsMax > period.untilMs)
+    return { difference: undefined, delay }
+  const { side, occurrence } = first
+  const atUs = Math.round(fromUs + occurrence.atMs * 1000)
+  const text = describeOccurrence(histories[side], occurrence)
+  return { difference: { side, atUs, object: occurrence.object, text, occurrence }, delay }
+}
+
+function findFirstUnshared(outlines: Readonly<Record<Side, Outline>>, lacking: readonly ChangeSeries[]) {
+  const sidesByKey = new Map(lacking.map(series => [series.key, leaderOf(series)]))
+  const unshared = [...sidesByKey].flatMap(([key, side]) => {
+    const [occurrence] = withoutCounterparts(outlines[side].get(key) ?? [], outlines[otherSide(side)].get(key) ?? [])
+    return occurrence === undefined ? [] : [{ side, occurrence }]
   })
+  unshared.sort(({ occurrence: a }, { occurrence: b }) => a.atMs - b.atMs || a.record.position - b.record.position)
+  return unshared[0]
+}
+
+function findLongestDelay(delayed: readonly ChangeSeries[]): RunComparison['delay'] {
+  const [longest] = delayed.toSorted((a, b) => gapMsOf(b) - gapMsOf(a))
+  return longest && { side: otherSide(leaderOf(longest)), ms: gapMsOf(longest) }
+}

@@ -1,6 +1,7 @@
 // Sorts objects into groups whose members are interchangeable, and whose names are the same in every run.
 //
-// An object belongs with the others of its kind that have the same topmost owner. All nodes are one group.
+// An object belongs with the others of its kind that have the same topmost owner. By default, all nodes are one
+// group.
 
 import { nameAlphabet } from '../../../kubernetes/object/index.js'
 import { describeObject, type History, isWrite, parseObjectName } from '../why/index.js'
@@ -14,13 +15,20 @@ export const withoutGeneratedNames = (text: string): string =>
 
 const pluralOf = (kind: string): string => (kind === 'Pod' ? 'pods' : `${kind} objects`)
 
+export interface Grouping {
+  /** Each node is a group of its own. Runs with different seeds may give the same part to different nodes. */
+  readonly keepsNodesApart?: boolean
+}
+
 export class ObjectGroups {
+  readonly #keepsNodesApart: boolean
   readonly #history: History
   /** An owner reference has no group, so this maps `Kind/namespace/name` to the object. */
   readonly #objects = new Map<string, string>()
   readonly #groups = new Map<string, string>()
 
-  constructor(history: History) {
+  constructor(history: History, { keepsNodesApart = false }: Grouping = {}) {
+    this.#keepsNodesApart = keepsNodesApart
     this.#history = history
     for (const object of history.objects()) this.#objects.set(object.replace(/^(\w+)[^/]*/, '$1'), object)
   }
@@ -34,7 +42,7 @@ export class ObjectGroups {
 
   #nameGroup(object: string): string {
     const { kind, name } = parseObjectName(object)
-    if (kind === 'Node') return 'nodes'
+    if (kind === 'Node') return this.#keepsNodesApart ? `node ${name}` : 'nodes'
     const root = this.#topmostOwnerOf(object)
     if (root !== object) return `${pluralOf(kind)} of ${this.of(root)}`
     if (this.#objects.has(`Node//${name}`)) return `${pluralOf(kind)} of nodes`

@@ -16,12 +16,13 @@ import {
   parseObjectName,
   type Recorded
 } from '../why/index.js'
-import { ObjectGroups, withoutGeneratedNames } from './object-groups.js'
+import { type Grouping, ObjectGroups, withoutGeneratedNames } from './object-groups.js'
 
 export type Hold = Recorded<HoldEntry>
 
 export interface Occurrence {
   readonly record: Change | Hold
+  readonly object: string
   /** The time since the start of the period. */
   readonly atMs: number
 }
@@ -46,14 +47,15 @@ const aspectsWithoutValue = new Set(['node', 'holder', 'owner', 'spec', 'edits',
 /** Replaces the numbers and the names of replicas in a component's words. */
 const generalize = (text: string): string => withoutGeneratedNames(text).replace(/[\w*]*\d[\w.:]*/g, '#')
 
-export function outlineOf(history: History, period: Period): Outline {
+export function outlineOf(history: History, period: Period, grouping: Grouping = {}): Outline {
   const { fromMs, untilMs, timeOf = ({ clusterMs }) => clusterMs } = period
-  const groups = new ObjectGroups(history)
+  const groups = new ObjectGroups(history, grouping)
   const outline = new Map<string, Occurrence[]>()
   const add = (record: Change | Hold, author: string, what: string, atMs: number): void => {
     if (atMs < fromMs || atMs > untilMs) return
-    const key = [groups.of(record.entry.object), generalize(author), what].join('\n')
-    addToMultimap(outline, key, { record, atMs: atMs - fromMs })
+    const { object } = record.entry
+    const key = [groups.of(object), generalize(author), what].join('\n')
+    addToMultimap(outline, key, { record, object, atMs: atMs - fromMs })
   }
   for (const object of history.objects()) {
     if (derivedKinds.has(parseObjectName(object).kind)) continue

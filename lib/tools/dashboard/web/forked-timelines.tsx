@@ -3,11 +3,12 @@
 import type { ComponentChildren } from 'preact'
 import type { ClusterHistory } from '../../../observability/history/cluster/index.js'
 import {
+  compareRuns,
   explainOccurrence,
   type FirstDifference,
-  findFirstDifference
+  type RunComparison
 } from '../../../observability/history/compare/index.js'
-import { abbreviateLongWords, componentsAt } from '../../../observability/history/story/index.js'
+import { abbreviateLongWords, componentsAt, formatDurationUs } from '../../../observability/history/story/index.js'
 import { shortChainOf } from '../../../observability/history/why/index.js'
 import { describeAction } from '../actions/index.js'
 import { type Divergence, findDivergence } from '../playground/index.js'
@@ -30,9 +31,8 @@ export interface ForkedTimelinesProps {
 /** The original is the left side of a comparison. */
 type Side = FirstDifference['side']
 
-interface Comparison {
+interface Comparison extends Partial<RunComparison> {
   readonly divergence?: Divergence | undefined
-  readonly difference?: FirstDifference | undefined
   /** Both runs have reached this time. */
   readonly untilUs: number
   readonly isPending?: boolean
@@ -133,8 +133,8 @@ function compare({ source, history }: DashboardState, otherHistory: ClusterHisto
   const untilUs = Math.min(shown.nowUs, other.nowUs)
   if (!shown.hasArrived || !other.hasArrived) return { divergence, untilUs, isPending: true }
   if (divergence === undefined || source.isSystem === true) return { divergence, untilUs }
-  const histories = order(history.causes.at(), otherHistory.causes.at())
-  return { divergence, untilUs, difference: findFirstDifference(...histories, { fromUs: divergence.atUs, untilUs }) }
+  const [left, right] = order(history.causes.at(), otherHistory.causes.at())
+  return { divergence, untilUs, ...compareRuns({ left, right }, { fromUs: divergence.atUs, untilUs }) }
 }
 
 function describeSide(side: Side, divergence: Divergence | undefined): string {
@@ -144,11 +144,15 @@ function describeSide(side: Side, divergence: Divergence | undefined): string {
   return `, ${side === divergence.side ? 'with' : 'without'} “${text}” at ${formatDisplayTime(atUs)}`
 }
 
-function describeSameness({ source }: DashboardState, { divergence, untilUs, isPending }: Comparison): string {
+function describeSameness({ source }: DashboardState, { divergence, delay, untilUs, isPending }: Comparison): string {
   if (isPending === true) return 'The runs will be compared when both have been replayed.'
   if (divergence === undefined) return 'Both runs have the same actions so far.'
   if (source.isSystem === true)
     return 'Only the runs of a cluster are compared. Switch between these to see how they differ.'
+  if (delay !== undefined) {
+    const later = `up to ${formatDurationUs(delay.ms * 1000)} later in the ${runNames[delay.side].toLowerCase()}`
+    return `Both runs have the same important changes up to ${formatDisplayTime(untilUs)}, but some come ${later}.`
+  }
   return `Nothing important differs up to ${formatDisplayTime(untilUs)}. The last second does not count until more time passes.`
 }
 

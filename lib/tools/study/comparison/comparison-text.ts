@@ -1,11 +1,12 @@
 // Formats a comparison: the first difference of each side with its causes, some later ones, and how the runs end.
 
+import { shiftMsMax } from '../../../observability/history/compare/index.js'
 import { describeObject, formatExplanation } from '../../../observability/history/why/index.js'
 import { formatCount, toPrintableLine, truncateToWidth, wrapText } from '../../../runtime/std/index.js'
 import { formatValue } from '../measure-values.js'
 import type { BySide, Comparison, Difference, Side, StudyReport, VariantReport } from '../report/index.js'
 import { formatAssigned } from '../study.js'
-import { otherSide, shiftMsMax } from './differences.js'
+import { otherSide } from './differences.js'
 
 type Row = readonly [string, string, string]
 

@@ -1,32 +1,13 @@
 // Finds the changes that one side has and the other lacks, or has only later.
 
+import { type ChangeSeries, separationOf } from '../../../observability/history/compare/index.js'
 import type { BySide, Difference, Side } from '../report/index.js'
 import { quantileOf } from '../statistics.js'
-import { type Series, separationOf } from './separation.js'
-import type { ComparedRun, Example, SideRuns } from './side-runs.js'
+import type { Example, SideRuns } from './side-runs.js'
 
-export interface ChangeSeries extends Series {
-  readonly key: string
-  readonly index: number
-}
-
-export const shiftMsMax = 1_000
 const differencesMax = 100
 
 export const otherSide = (side: Side): Side => (side === 'A' ? 'B' : 'A')
-
-/** Returns a series for the first occurrence of each kind of change, one for the second, and so on. */
-export function changeSeriesOf(runs: BySide<readonly ComparedRun[]>): ChangeSeries[] {
-  const counts = new Map<string, number>()
-  for (const { timesMs } of [...runs.A, ...runs.B])
-    for (const [key, { length }] of timesMs) counts.set(key, Math.max(length, counts.get(key) ?? 0))
-  return [...counts].flatMap(([key, length]) =>
-    Array.from({ length }, (_, index) => {
-      const timeOf = ({ timesMs }: ComparedRun): number => timesMs.get(key)?.[index] ?? Number.POSITIVE_INFINITY
-      return { key, index, a: runs.A.map(timeOf), b: runs.B.map(timeOf), margin: shiftMsMax }
-    })
-  )
-}
 
 function frequencyOf(timesMs: readonly number[]): Difference['frequency'][Side] {
   const finite = timesMs.filter(Number.isFinite)
@@ -54,7 +35,7 @@ export function listDifferences(differing: readonly ChangeSeries[], context: Dif
     .map((series): Candidate => {
       const side = separationOf(series).lower
       const frequency = { A: frequencyOf(series.a), B: frequencyOf(series.b) }
-      const example = context.sides[side].exampleOf(series.key, series.index)
+      const example = context.sides[side].exampleOf(series, context.sides[otherSide(side)])
       return { series, side, frequency, atMs: frequency[side].medianMs as number, example }
     })
     .sort((a, b) => a.atMs - b.atMs || a.example.position - b.example.position)

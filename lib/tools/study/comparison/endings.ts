@@ -1,10 +1,10 @@
 // Compares how the runs of two sides end: the health of their objects after the last step, and their probes' results.
 
+import { type Series, separationOf, shiftMsMax } from '../../../observability/history/compare/index.js'
 import { formatDuration } from '../../../runtime/std/index.js'
 import type { BySide, Ending } from '../report/index.js'
 import { quantileOf } from '../statistics.js'
-import { otherSide, shiftMsMax } from './differences.js'
-import { type Series, separationOf } from './separation.js'
+import { otherSide } from './differences.js'
 import type { ComparedRun, SideRuns } from './side-runs.js'
 
 export interface EndingCandidate extends Omit<Ending, 'waits'> {

@@ -4,13 +4,17 @@
 // depend on the order in which the runs finish.
 
 import {
+  type ChangeSeries,
+  type ChangeTimes,
+  changeTimesOf,
   describeOccurrence,
   endStateOf,
   explainOccurrence,
   type Occurrence,
   type Outline,
   outlineOf,
-  waitsAtEnd
+  waitsAtEnd,
+  withoutCounterparts
 } from '../../../observability/history/compare/index.js'
 import { type ComponentState, History, type Step } from '../../../observability/history/why/index.js'
 import { assert } from '../../../runtime/std/index.js'
@@ -20,7 +24,9 @@ import type { RunSummary } from '../run-summary.js'
 export interface ComparedRun {
   readonly seed: number
   /** When each kind of change occurred, from the first step. */
-  readonly timesMs: ReadonlyMap<string, readonly number[]>
+  readonly timesMs: ChangeTimes
+  /** The object of each of those occurrences. */
+  readonly objects: ReadonlyMap<string, readonly string[]>
   readonly lastedMs: number
   /** How many objects of each group are in each state after the last step. */
   readonly endCounts: ReadonlyMap<string, ReadonlyMap<string, number>>
@@ -72,10 +78,11 @@ export class SideRuns {
     const { records, components, startedMs, stepsEndedMs, nowMs } = recorded
     const history = new History(records)
     const outline = outlineOf(history, { fromMs: startedMs, untilMs: nowMs })
-    const timesMs = mapValues(outline, occurrences => occurrences.map(({ atMs }) => atMs))
+    const timesMs = changeTimesOf(outline)
+    const objects = mapValues(outline, occurrences => occurrences.map(({ object }) => object))
     const endState = endStateOf(history.until(stepsEndedMs))
     const endCounts = mapValues(endState, states => mapValues(states, ({ length }) => length))
-    this.#runs.push({ seed, timesMs, lastedMs: nowMs - startedMs, endCounts, probes })
+    this.#runs.push({ seed, timesMs, objects, lastedMs: nowMs - startedMs, endCounts, probes })
     const kept = { seed, history, components, startedMs, stepsEndedMs, outline }
     for (const [key, occurrences] of outline) {
       const examples = this.#examples.get(key) ?? []
@@ -97,12 +104,15 @@ export class SideRuns {
     return texts.length === 0 ? [] : [{ object: example.object, text: texts.join(' ') }]
   }
 
-  /** `index` counts from 0. */
-  exampleOf(key: string, index: number): Example {
+  /** If the other side's run with the same seed lacks a change up to that occurrence, that change is the example. */
+  exampleOf({ key, index }: ChangeSeries, other: SideRuns): Example {
     const kept = this.#examples.get(key)?.[index]
     assert(kept !== undefined, 'some run has this occurrence')
     const { seed, history, components, startedMs, outline } = kept
-    const occurrence = outline.get(key)?.[index] as Occurrence
+    const occurrences = outline.get(key) ?? []
+    const unshared = new Set(withoutCounterparts(occurrences, other.#changesOf(seed, key)))
+    const occurrence =
+      occurrences.slice(0, index + 1).findLast(each => unshared.has(each)) ?? (occurrences[index] as Occurrence)
     const { position, entry } = occurrence.record
     const fromStart = ({ timeMs, endedMs, ...step }: Step): Step => ({
       ...step,
@@ -111,5 +121,11 @@ export class SideRuns {
     })
     const explain = (): Step[] => explainOccurrence(history, components, occurrence).map(fromStart)
     return { seed, position, object: entry.object, text: describeOccurrence(history, occurrence), explain }
+  }
+
+  #changesOf(seed: number, key: string): Pick<Occurrence, 'object' | 'atMs'>[] {
+    const run = this.#runs.find(each => each.seed === seed)
+    const objects = run?.objects.get(key) ?? []
+    return (run?.timesMs.get(key) ?? []).map((atMs, index) => ({ object: objects[index] as string, atMs }))
   }
 }

@@ -42,6 +42,16 @@ t.test('a comparison names the first difference, its cause and the ending, with 
   t.notMatch(renderStudyPage(report), /<b>stop/)
 })
 
+t.test('the example of a difference is a change that the other side lacks', async t => {
+  const study = readText(`cluster: { nodes: 2, stores: 1 }
+steps:
+  - fault: { action: kill, targets: [worker-1], stayDown: true }
+  - fault: { action: kill, targets: [worker-2], stayDown: true }
+  - wait: 60s`)
+  const [{ differences }] = compare(study, study, ['1'], 1).comparisons
+  t.hasStrict(differences[0], { side: 'A', object: 'Node//worker-1' })
+})
+
 t.test('a harmless fault makes no difference', async t => {
   const report = compare(crash, crash, ['Harmless'], 1)
   t.hasStrict(report.comparisons[0], { runs: 1 })

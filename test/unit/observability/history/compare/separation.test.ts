@@ -1,8 +1,8 @@
 // Tests the rule that tells a difference from noise.
 
 import t from 'tap'
+import { separationOf, significantLead } from '../../../../../lib/observability/history/compare/index.js'
 import { seededRandom } from '../../../../../lib/runtime/std/index.js'
-import { separationOf, significantLead } from '../../../../../lib/tools/study/comparison/separation.js'
 
 const never = Number.POSITIVE_INFINITY
 
