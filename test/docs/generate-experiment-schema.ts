@@ -30,6 +30,7 @@ const mapValues = (map, change) =>
 
 const name = text('The name in the report.')
 const namespace = text('Default: default.')
+const retriedFor = described('Repeats a request that the API does not serve, for this long.', ref('duration'))
 const within = described('The time limit. Default: 1m.', ref('duration'))
 const valuesByPath = { type: 'object', additionalProperties: { type: ['string', 'number', 'boolean', 'null'] } }
 
@@ -81,12 +82,18 @@ const stepKinds = [
   },
   { expect: described('Requires a condition to hold now.', ref('condition')), for: ref('duration') },
   { clock: described("Advances the cluster's clock.", ref('duration')) },
-  { apply: described('Applies files or objects without waiting.', ref('manifests')) },
-  { patch: text('Patches an object, such as deployment/web.'), with: { type: 'object' }, namespace },
+  { apply: described('Applies files or objects without waiting.', ref('manifests')), within: retriedFor },
+  {
+    patch: text('Patches an object, such as deployment/web.'),
+    with: { type: 'object' },
+    namespace,
+    within: retriedFor
+  },
   {
     delete: text('Deletes an object, such as pod/web-0, or those that `selector` selects.'),
     namespace,
-    selector: text('A label selector.')
+    selector: text('A label selector.'),
+    within: retriedFor
   },
   {
     drain: text('Cordons a node and evicts its pods.'),

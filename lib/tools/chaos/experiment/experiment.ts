@@ -194,9 +194,9 @@ export type StepAction =
   | { readonly verb: 'awaitWatchers'; readonly object: ObjectSelection; readonly withinMs: number }
   | { readonly verb: 'count'; readonly counted: Counted }
   | { readonly verb: 'clock'; readonly byMs: number }
-  | { readonly verb: 'apply'; readonly manifests: readonly Manifest[] }
-  | { readonly verb: 'patch'; readonly object: ObjectSelection; readonly patch: object }
-  | { readonly verb: 'delete'; readonly object: ObjectSelection }
+  | { readonly verb: 'apply'; readonly manifests: readonly Manifest[]; readonly withinMs: number }
+  | { readonly verb: 'patch'; readonly object: ObjectSelection; readonly patch: object; readonly withinMs: number }
+  | { readonly verb: 'delete'; readonly object: ObjectSelection; readonly withinMs: number }
   | {
       readonly verb: 'drain'
       readonly node: string

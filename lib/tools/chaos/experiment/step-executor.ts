@@ -8,18 +8,9 @@ import {
   formatFault,
   type Injected
 } from '../../../faults/index.js'
-import type { ApiResult } from '../../../kubernetes/client/index.js'
-import {
-  assert,
-  formatDuration,
-  matchesGlob,
-  type Random,
-  seededRandom,
-  unreachable
-} from '../../../runtime/std/index.js'
-import { describeRejection } from '../../manifests/index.js'
+import { assert, formatDuration, type Random, seededRandom, unreachable } from '../../../runtime/std/index.js'
 import { isOfWorkloads } from '../diagnosis/index.js'
-import { describeApiError, type ExperimentApiClient, selectAll } from './api-client.js'
+import { type ExperimentApiClient, selectAll } from './api-client.js'
 import { ClockSteps } from './clock-step.js'
 import {
   awaitResult,
@@ -31,8 +22,9 @@ import {
   type Task
 } from './cluster-interface.js'
 import type { ConditionObserver } from './condition-observer.js'
-import type { ConditionResult, ObjectSelection } from './expected-condition.js'
-import type { ActionStep, Manifest, TargetCommand } from './experiment.js'
+import type { ConditionResult } from './expected-condition.js'
+import type { ActionStep, TargetCommand } from './experiment.js'
+import { toConditionResult, writeObjects } from './object-writes.js'
 import type { ExperimentProber } from './prober.js'
 import type { FloodReport } from './report.js'
 import { resolveSelection } from './selected-pods.js'
@@ -77,8 +69,6 @@ const floodPollMs = 100
 const floodEndMs = 15_000
 const uncordonTimeoutMs = 30_000
 const passed = (text = ''): ConditionResult => ({ holds: true, text })
-const toConditionResult = (response: ApiResult<unknown>): ConditionResult =>
-  response.ok ? passed() : { holds: false, text: describeApiError(response.error) }
 
 const isPowerLoss = (fault: Fault): boolean => fault.action === 'kill' && fault.power === true
 
@@ -259,11 +249,9 @@ export class StepExecutor {
         yield* this.clockSteps.advance(step.byMs, step.path)
         return passed()
       case 'apply':
-        return yield* this.#apply(step.manifests)
       case 'patch':
-        return yield* this.#writeFirstMatch(step.object, object => this.#client.patch(object, step.patch))
       case 'delete':
-        return yield* this.#writeFirstMatch(step.object, object => this.#client.delete(object))
+        return yield* writeObjects(host, this.#client, step)
       case 'drain':
         return yield* this.#drain(step)
       case 'why':
@@ -368,31 +356,6 @@ export class StepExecutor {
       if (timesMs.length >= count) return { ...passed(), sinceMs: timesMs.sort((a, b) => a - b)[count - 1] }
       if (isOver()) return { holds: false, text: `${timesMs.length} had failed after ${formatDuration(withinMs)}` }
     }
-  }
-
-  *#apply(manifests: readonly Manifest[]): Task<ConditionResult> {
-    for (const manifest of manifests) {
-      const { holds, text } = toConditionResult(yield* this.#client.apply(manifest.object, manifest.path))
-      if (!holds) return { holds, text: describeRejection(manifest, text) }
-    }
-    return passed()
-  }
-
-  /** A name with `*` means the first object that matches it and is not being deleted yet. */
-  /** A name with `*` stands for the first match that is not terminating. */
-  *#writeFirstMatch(
-    object: ObjectSelection,
-    write: (object: ObjectSelection) => Task<ApiResult<unknown>>
-  ): Task<ConditionResult> {
-    const pattern = object.name ?? ''
-    if (!pattern.includes('*')) return toConditionResult(yield* write(object))
-    const list = yield* this.#client.list({ ...object, name: undefined })
-    if (!list.ok) return toConditionResult(list)
-    const name = list.value.items.find(
-      ({ metadata }) => metadata.deletionTimestamp === undefined && matchesGlob(pattern, metadata.name)
-    )?.metadata.name
-    if (name === undefined) return { holds: false, text: `nothing matches ${object.resource}/${pattern}` }
-    return toConditionResult(yield* write({ ...object, name }))
   }
 
   *#drain({ node, withinMs, workloads }: Extract<ActionStep, { verb: 'drain' }>): Task<ConditionResult> {

@@ -115,6 +115,7 @@ export class StepReader {
 
   #readAction(fields: ConfigReader, verb: Exclude<Verb, 'together' | 'steps'>): StepAction | undefined {
     const within = (): number => readDuration(fields, 'within') ?? withinMsDefault
+    const retriedFor = (): number => readDuration(fields, 'within') ?? 0
     switch (verb) {
       case 'fault':
         return readFaultAction(fields, this.#sections.includes('workload'))
@@ -132,16 +133,17 @@ export class StepReader {
       case 'clock':
         return { verb, byMs: readDuration(fields, verb, 1) ?? 0 }
       case 'apply':
-        return { verb, manifests: this.manifests(fields, verb) }
+        return { verb, manifests: this.manifests(fields, verb), withinMs: retriedFor() }
       case 'patch': {
         const patch = fields.raw('with')
         if (!isMap(patch)) fields.fault('with', 'must be the fields to change, such as { spec: { replicas: 3 } }')
-        return { verb, object: readSingleObjectName(fields, verb), patch: patch as object }
+        return { verb, object: readSingleObjectName(fields, verb), patch: patch as object, withinMs: retriedFor() }
       }
       case 'delete':
         return {
           verb,
-          object: fields.text('selector') === '' ? readSingleObjectName(fields, verb) : readCollection(fields, verb)
+          object: fields.text('selector') === '' ? readSingleObjectName(fields, verb) : readCollection(fields, verb),
+          withinMs: retriedFor()
         }
       case 'drain':
         return {

@@ -3,11 +3,12 @@
 
 import { type Fault, formatExactDuration } from '../../../faults/index.js'
 import type { ClusterHistory } from '../../../observability/history/cluster/index.js'
-import { toPrintableLine, wrapText } from '../../../runtime/std/index.js'
+import { formatCount, toPrintableLine, wrapText } from '../../../runtime/std/index.js'
 import { describeAction, isFault, isRaftAction, type ObjectAction } from '../actions/index.js'
 import { type PlaygroundLink, playgroundClusterConfig, type Replicas, replicasDefault } from '../playground/index.js'
-import { roundDuration, translateFaults } from './fault-steps.js'
-import { translateObjectAction } from './object-steps.js'
+import { translateFaults } from './fault-steps.js'
+import { translateObjectActions } from './object-steps.js'
+import { type ScheduledAction, type ScheduleItem, schedule } from './schedule.js'
 import { leaveOut, type Step, type TimedAction, type Translation } from './step.js'
 import { asListItem, formatBlock, formatInline, indentLines } from './yaml-layout.js'
 
@@ -20,37 +21,25 @@ export interface ExperimentFile {
 
 const commentWidth = 94
 const nameLengthMax = 40
-/** The last action needs time to show its effects, even if the run was saved at once. */
-const lastWaitMsMin = 5_000
 
-/** `history` has the records of the run. Actions after its end have not happened yet. */
+/** `history` has the records of the run. */
 export function toExperimentFile(
   run: Pick<PlaygroundLink, 'seed' | 'replicas' | 'deeds'>,
   history: ClusterHistory
 ): ExperimentFile {
   const actions = run.deeds.flatMap(action => ('atUs' in action && action.atUs <= history.untilUs ? [action] : []))
   const translations = translate(history, actions)
+  const translated = actions.map(action => ({ action, ...translations.get(action) }))
   const names: string[] = []
-  const omissions: string[] = []
-  const lines: string[] = []
-  let elapsedMs = 0
-  const wait = (ms: number): void => {
-    if (ms > 0) lines.push(`- wait: ${formatWait(ms)}`)
-    elapsedMs += Math.max(0, ms)
+  const lines = formatItems(schedule(translated, history.untilUs), names, 4)
+  const omissions = translated.flatMap(({ action, omission }) => (omission ? describeOmission(action, omission) : []))
+  const pendingCount = run.deeds.length - actions.length
+  if (pendingCount > 0) {
+    omissions.push(
+      `The run has not reached its last ${formatCount(pendingCount, 'action')} yet, so the file ends there.`
+    )
+    lines.push(...toComment(omissions.at(-1) as string))
   }
-  for (const action of actions) {
-    const { step, omission } = translations.get(action) ?? {}
-    if (step !== undefined) wait(roundDuration(action.atUs / 1000 - elapsedMs))
-    if (omission !== undefined) {
-      omissions.push(describeOmission(action, omission))
-      lines.push(...toComment(omissions.at(-1) as string))
-    }
-    if (step === undefined) continue
-    names.push(uniqueName(step, names))
-    const comment = step.comment === undefined ? [] : toComment(step.comment)
-    lines.push(...comment, ...asListItem(formatBlock({ name: names.at(-1), ...step.fields }, 4)))
-  }
-  wait(Math.max(lastWaitMsMin, roundDuration(history.untilUs / 1000 - elapsedMs)))
   const name = `playground-${run.seed}.yaml`
   const text = [
     ...describeUse(name, names),
@@ -74,11 +63,35 @@ function translate(history: ClusterHistory, actions: readonly TimedAction[]): Ma
   const onObjects = actions.filter(
     (action): action is TimedAction<ObjectAction> => !isFault(action.deed) && !isRaftAction(action.deed)
   )
-  for (const [index, action] of onObjects.entries())
-    translations.set(action, translateObjectAction(history, action, onObjects.slice(index + 1)))
+  for (const [action, translation] of translateObjectActions(history, onObjects)) translations.set(action, translation)
   for (const action of actions.filter(({ deed }) => isRaftAction(deed)))
     translations.set(action, leaveOut('only the playground can act on single messages and timers of Raft'))
   return translations
+}
+
+/** `names` gets the name of each step. `indent` is the number of columns before the fields of a step. */
+function formatItems(items: readonly ScheduleItem[], names: string[], indent: number): string[] {
+  return items.flatMap(item => {
+    if (item.type === 'wait') return `- wait: ${formatWait(item.ms)}`
+    if (item.type === 'action') return formatAction(item, names, indent)
+    const request = formatAction(item.request, names, indent + 4)
+    const meanwhile = asListItem(['steps:', ...indentLines(formatItems(item.meanwhile, names, indent + 8))])
+    return asListItem(['together:', ...indentLines([...request, ...meanwhile])])
+  })
+}
+
+function formatAction(
+  { action, step, omission, withinMs }: ScheduledAction,
+  names: string[],
+  indent: number
+): string[] {
+  const omitted = omission === undefined ? [] : toComment(describeOmission(action, omission))
+  if (step === undefined) return omitted
+  const name = uniqueName(step, names)
+  names.push(name)
+  const comment = step.comment === undefined ? [] : toComment(step.comment)
+  const within = withinMs !== undefined && { within: formatExactDuration(withinMs) }
+  return [...omitted, ...comment, ...asListItem(formatBlock({ name, ...step.fields, ...within }, indent))]
 }
 
 const formatWait = (ms: number): string => (ms > 1_000 && ms % 1_000 !== 0 ? `${ms / 1000}s` : formatExactDuration(ms))

@@ -9,7 +9,7 @@ import { leadershipOf } from '../../../kubernetes/health/index.js'
 import type { ClusterHistory } from '../../../observability/history/cluster/index.js'
 import { leadersAt } from '../../../observability/history/story/index.js'
 import type { Recorded } from '../../../observability/history/why/index.js'
-import type { FaultEntry } from '../../../runtime/trace/index.js'
+import type { ActorRecord, FaultEntry } from '../../../runtime/trace/index.js'
 import { patternOf } from './object-steps.js'
 import { leaveOut, type TimedAction, type Translation } from './step.js'
 
@@ -25,8 +25,8 @@ export function translateFaults(
   actions: readonly TimedFault[]
 ): Map<TimedAction, Translation> {
   const unclaimed = new Set(history.causes.at().faults.started)
-  // If some steps named a role and others a machine, two of them could hit the same member by chance.
-  const usesRoles = !actions.some(({ deed }) => deed.targets.some(target => /(^|,)control-\d+(,|$)/.test(target)))
+  // If some steps named a role and others a machine or a member, two of them could hit the same member by chance.
+  const usesRoles = !actions.some(action => namesMachine(action) || namesReplica(history, action))
   const translations = new Map<TimedAction, Translation>()
   for (const [index, action] of actions.entries()) {
     if (translations.has(action)) continue
@@ -46,6 +46,18 @@ export function translateFaults(
     for (const ending of absorbed) translations.set(ending, {})
   }
   return translations
+}
+
+const namesMachine = ({ deed }: TimedFault): boolean =>
+  deed.targets.some(target => /(^|,)control-\d+(,|$)/.test(target))
+
+/** Whether a fault hits a replica that no role describes, as during an election. */
+function namesReplica(history: ClusterHistory, action: TimedFault): boolean {
+  const { atUs, deed } = action
+  const hitsReplica = deed.targets.some(list =>
+    list.split(',').some(name => replicasOf(history, name, atUs).length > 1)
+  )
+  return hitsReplica && !endsFaults(action) && generalize(history, action, true) === deed
 }
 
 /** A fault begins before the next one of its kind is requested, unless the run was paused between the two. */
@@ -99,12 +111,19 @@ function generalize(history: ClusterHistory, { atUs, deed }: TimedFault, usesRol
   return role === undefined ? deed : { ...deed, targets: [role] }
 }
 
-/** The state just before the action counts, because a kill takes effect in the same microsecond. */
+/**
+ * Returns the replicas among which this actor can be elected. The state just before the action counts, because a kill
+ * takes effect in the same microsecond.
+ */
+function replicasOf(history: ClusterHistory, address: string, atUs: number): ActorRecord[] {
+  const { actor = '' } = history.actorAt(address, atUs - 1) ?? {}
+  return electedRoles.includes(actor) ? history.actorsAt(atUs - 1).filter(each => each.actor === actor) : []
+}
+
 function roleOf(history: ClusterHistory, address: string, atUs: number): string | undefined {
-  const actors = history.actorsAt(atUs - 1)
-  const { actor = '', state } = actors.find(each => each.address === address) ?? {}
-  const replicas = actors.filter(each => each.actor === actor)
-  if (!electedRoles.includes(actor) || replicas.length < 2 || state !== 'running') return undefined
+  const replicas = replicasOf(history, address, atUs)
+  const { actor, state } = replicas.find(each => each.address === address) ?? {}
+  if (replicas.length < 2 || state !== 'running') return undefined
   const leaders = leadersAt(history, atUs - 1, replicas)
   if (leadershipOf(replicas).elected === address) return `${actor}:leader`
   return leaders.size === 1 && !leaders.has(address) ? `${actor}:follower` : undefined

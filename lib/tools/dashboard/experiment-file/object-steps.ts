@@ -1,34 +1,55 @@
 // Translates the actions on objects. A request that changed nothing is left out, because a rejected one would end the
 // experiment.
 
-import { formatTime, historyNameOf } from '../../../kubernetes/object/index.js'
+import { formatTime } from '../../../kubernetes/object/index.js'
 import type { ClusterHistory } from '../../../observability/history/cluster/index.js'
-import { authorOf, isWrite } from '../../../observability/history/why/index.js'
 import type { TracedObject } from '../../../runtime/trace/index.js'
 import type { ObjectAction } from '../actions/index.js'
 import { formatKindAndName, type ObjectRef, readObjects, restartPatch } from '../manifests/index.js'
+import { findEffects, type ObjectRequest } from './request-effects.js'
 import { leaveOut, type TimedAction, type Translation } from './step.js'
 
 const changedNothing = 'it was rejected, or has changed nothing'
 /** People share the file, so it has no Secret. */
 const noSecrets = 'a saved file holds no Secret: add it to `manifests` yourself'
 
-/** `later` has the actions that follow this one. */
-export function translateObjectAction(
+type TimedObjectAction = TimedAction<ObjectAction>
+
+export function translateObjectActions(
   history: ClusterHistory,
-  action: TimedAction<ObjectAction>,
-  later: readonly TimedAction<ObjectAction>[]
-): Translation {
+  actions: readonly TimedObjectAction[]
+): Map<TimedAction, Translation> {
+  const requestsByAction = new Map(actions.map(action => [action, requestsOf(history, action)]))
+  const effects = findEffects(history, [...requestsByAction.values()].flat())
+  const translations = new Map<TimedAction, Translation>()
+  for (const [action, requests] of requestsByAction) {
+    const objects = requests.map(({ object }) => object)
+    const changed = requests.flatMap(request => (effects.has(request) ? request.object : []))
+    const { step, omission } = translateObjectAction(history, action, objects, changed)
+    const versions = requests.flatMap(request => effects.get(request) ?? [])
+    const effect = versions.sort((a, b) => a.revision - b.revision).at(-1)
+    translations.set(action, { ...(step && effect && { step: { ...step, effect } }), ...(omission && { omission }) })
+  }
+  return translations
+}
+
+function requestsOf(history: ClusterHistory, action: TimedObjectAction): ObjectRequest[] {
   const { atUs, deed } = action
-  const objects = objectsOf(history, action)
+  const isWritten = deed.action === 'apply' || deed.action === 'edit'
+  return objectsOf(history, action).map(object => {
+    if (deed.action === 'remove') return { atUs, object, fields: undefined, isWritten }
+    return { atUs, object, fields: deed.action === 'apply' ? object : patchOf(history, deed, atUs), isWritten }
+  })
+}
+
+function translateObjectAction(
+  history: ClusterHistory,
+  { atUs, deed }: TimedObjectAction,
+  objects: readonly ObjectRef[],
+  changed: readonly ObjectRef[]
+): Translation {
   if (objects.length === 0)
     return leaveOut(deed.action === 'apply' ? changedNothing : 'the playground no longer has that object')
-  const isChanged = (object: ObjectRef): boolean => {
-    const names = namesOf(object)
-    const next = later.find(other => objectsOf(history, other).some(each => namesOf(each)[0] === names[0]))
-    return names.some(name => wasWritten(history, name, atUs, next?.atUs ?? Number.POSITIVE_INFINITY))
-  }
-  const changed = objects.filter(isChanged)
   const [first] = changed
   if (first === undefined) return leaveOut(changedNothing)
   if (deed.action === 'apply') return translateApply(objects, changed)
@@ -75,28 +96,10 @@ const suffixLength = 5
 
 const isOfStatefulSet = (labels: unknown): boolean => Object.hasOwn(labels ?? {}, 'statefulset.kubernetes.io/pod-name')
 
-function objectsOf(history: ClusterHistory, { atUs, deed }: TimedAction<ObjectAction>): readonly ObjectRef[] {
+function objectsOf(history: ClusterHistory, { atUs, deed }: TimedObjectAction): readonly ObjectRef[] {
   const found = deed.action === 'apply' ? readObjects(deed.text) : [history.objectAt(deed.key, atUs) ?? []].flat()
   return typeof found === 'string' ? [] : found
 }
-
-/** A manifest does not say whether its kind has namespaces. */
-const namesOf = (object: ObjectRef): string[] =>
-  [object.metadata.namespace ?? 'default', ''].map(namespace =>
-    historyNameOf({ ...object, metadata: { name: object.metadata.name, namespace } })
-  )
-
-const wasWritten = (history: ClusterHistory, name: string, fromUs: number, untilUs: number): boolean =>
-  history.causes
-    .at()
-    .changesOf(name)
-    .some(
-      change =>
-        isWrite(change) &&
-        change.atUs >= fromUs &&
-        (change.atUs < untilUs || untilUs === fromUs) &&
-        authorOf(change) === 'You'
-    )
 
 /** Names a kind as kubectl does. A custom kind needs its group, because a built-in one may have the same name. */
 function resourceOf({ apiVersion, kind }: ObjectRef): string {

@@ -19,6 +19,8 @@ export interface Step {
   readonly words: readonly string[]
   readonly fields: Readonly<Record<string, unknown>>
   readonly comment?: string
+  /** The last write of a step on objects. */
+  readonly effect?: { readonly atUs: number; readonly revision: number }
 }
 
 export const leaveOut = (reason: string): Translation => ({ omission: { reason } })

@@ -77,11 +77,23 @@ const cases = {
       { name: 'pause-control-1', fault: fault('pause', 'control-1') }
     ]
   ],
+  'members keep their names if no role describes one of them': [
+    [
+      fault('kill', 'control-1/store', { stayDown: true }),
+      fault('kill', 'control-0/store', { stayDown: true }),
+      fault('kill', 'control-2/store')
+    ],
+    [
+      { name: 'kill-control-1-store', fault: fault('kill', 'control-1/store', { stayDown: true }) },
+      { name: 'kill-control-0-store', fault: fault('kill', 'control-0/store', { stayDown: true }) },
+      { name: 'kill-control-2-store', fault: fault('kill', 'control-2/store') }
+    ]
+  ],
   'a generated name becomes a pattern': [
     [pod => fault('kill', `pod/default/${pod}`), pod => ({ action: 'remove', key: `pods/default/${pod}` })],
     [
       { name: 'kill-pod-web-HASH', fault: fault('kill', 'pod/web-HASH-*', { pick: 1 }) },
-      { name: 'delete-web-HASH', delete: 'pod/web-HASH-*' }
+      { name: 'delete-web-HASH', delete: 'pod/web-HASH-*', within: '1m' }
     ]
   ],
   'an object keeps its namespace': [

@@ -3,6 +3,7 @@
 import t from 'tap'
 import { ClusterHistory } from '../../../../../lib/observability/history/cluster/index.js'
 import { compareRuns } from '../../../../../lib/observability/history/compare/index.js'
+import { describeChange } from '../../../../../lib/observability/history/why/index.js'
 import { Playground, planWithout, readLink } from '../../../../../lib/tools/dashboard/playground/index.js'
 import { isLong } from '../../../../support/long.js'
 import { playgroundActors, webManifest } from './fixture-cluster.js'
@@ -52,13 +53,24 @@ function forkAndCompare(left, choose) {
   const period = { fromUs: fault.atUs, untilUs: left.world.nowUs }
   right.world.run(period.untilUs)
   const histories = { left: left.history.causes.at(), right: right.history.causes.at() }
-  return { ...compareRuns(histories, period), period, logs: { left: left.log, right: right.log } }
+  return { ...compareRuns(histories, period), period, histories, logs: { left: left.log, right: right.log } }
 }
 
 const countIn = (log, { key, aspect, value }) =>
   log.filter(each => each.key === key && each.aspect === aspect && each.value === value).length
 
-function checkAgainstObserver(t, { difference, period, logs }) {
+/** A decision leaves no trace in the objects, so the other run is searched for its words. */
+function checkSentence(t, { side, object, text, atUs }, histories) {
+  const other = histories[side === 'left' ? 'right' : 'left']
+  const nearby = other.changesOf(object).filter(change => Math.abs(change.atUs - atUs) < second)
+  t.notOk(
+    nearby.some(change => describeChange(other, change, '') === text),
+    `the other run does not say at that time: ${text}`
+  )
+}
+
+function checkAgainstObserver(t, { difference, period, histories, logs }) {
+  if (difference !== undefined) checkSentence(t, difference, histories)
   const [own, other] = difference?.side === 'right' ? [logs.right, logs.left] : [logs.left, logs.right]
   const { type, changes = [] } = difference?.occurrence.record.entry ?? {}
   const named = own.filter(
