@@ -122,7 +122,6 @@ export class DashboardState {
   /** The advance of the clock that this page has started, until it is over. */
   readonly runningAdvance: Signal<RunningAdvance | undefined> = signal(undefined)
   readonly forks: ForkedRuns
-  readonly otherHistory: ReadonlySignal<ClusterHistory | undefined>
   /** The periods that the user had a simulation run through. Its clock takes no steps, so they leave no records. */
   #simulatedAdvances: readonly ClockAdvance[] = []
   #isRedrawScheduled = false
@@ -142,7 +141,6 @@ export class DashboardState {
       hold: () => this.#hold(),
       showRun: (us, replace) => this.#showRun(us, replace)
     })
-    this.otherHistory = this.forks.otherHistory
     if (source.linkTo !== undefined) this.#url = new PageUrl(() => this.#currentLink(), source.runs)
     this.displayedUs = computed(() => this.playheadUs.value ?? this.#newestUs(this.historyVersion.value))
   }

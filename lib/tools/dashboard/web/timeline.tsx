@@ -30,7 +30,7 @@ export function Timeline({ dashboard }: { readonly dashboard: DashboardState }) 
   // Subscribe to changes, because the recording can grow while the displayed time stays the same.
   dashboard.historyVersion.value
   const us = dashboard.displayedUs.value
-  const otherHistory = dashboard.otherHistory.value
+  const otherHistory = dashboard.forks.otherHistory.value
   const recorded = {
     fromUs: dashboard.history.sinceUs,
     toUs: Math.max(dashboard.history.untilUs, otherHistory?.untilUs ?? 0, dashboard.history.sinceUs + 1)
@@ -165,10 +165,8 @@ function PlaybackStatus({ dashboard }: { readonly dashboard: DashboardState }) {
   )
 }
 
-function describeFork({ otherHistory, source }: DashboardState): string {
-  if (otherHistory.value === undefined) return 'Acting here forks the run.'
-  return `A new fork replaces the ${source.runs?.isForkShown === true ? 'original' : 'old one'}.`
-}
+const describeFork = ({ forks }: DashboardState): string =>
+  forks.otherHistory.value === undefined ? 'Acting here forks the run.' : 'Acting here replaces the fork.'
 
 function LagStatus({ lagMs }: { readonly lagMs: number | undefined }) {
   if (lagMs === undefined || lagMs === 0) return <p class="where soft">{lagMs === 0 ? 'live' : 'loading'}</p>
