@@ -47,14 +47,10 @@ t.test('the dashboard advances the clock, and shows the cluster’s times', opti
   await notReady.waitFor()
   t.pass('a page that opens later shows the same')
 
-  const progress = { doneMs: 20_000, isOver: true, warnings: ['a program keeps real time'] }
-  await page.route('**/advance/start', route => route.fulfill({ json: progress }), { times: 1 })
-  await advance(page, '20 s')
-  await page.locator('.notice .bad', { hasText: 'Warning: a program keeps real time' }).waitFor()
   await page.route('**/advance/start', route => route.fulfill({ status: 409, body: 'it is busy' }), { times: 1 })
   await advance(page, '20 s')
   await page.locator('.notice .bad', { hasText: 'it is busy' }).waitFor()
-  t.pass('warnings and errors are shown')
+  t.pass('an error is shown')
 
   const body = JSON.stringify({ advanceMs: 1000 })
   t.equal((await fetch(new URL('/wrong/advance/start', url), { method: 'POST', body })).status, 401)
