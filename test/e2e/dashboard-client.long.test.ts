@@ -238,7 +238,9 @@ t.test('the playground', options, async t => {
   await testEditors(t, tab)
 
   await t.test('a link repeats the edits', options, async t => {
-    await until('the link has the last edit', async () => page.url().split(':edit:').length === 5)
+    const timeOfLinkMs = (): number => Number(/&at=([\d.]+)/.exec(page.url())?.[1])
+    const editedMs = 1000 * Number.parseFloat((await page.locator('.moment').textContent()) ?? '')
+    await until('the time in the link is after the last edit', async () => timeOfLinkMs() > editedMs)
     await page.reload()
     await tab.select('Deployment web')
     await tab.see('1 desired')
