@@ -58,8 +58,8 @@ async function loadSchemas(version: KubernetesVersion): Promise<Uint8Array> {
   const isDefault = version === defaultVersion
   const response = await fetch(new URL(isDefault ? 'schemas.json' : `schemas-${version}.gzip`, import.meta.url))
   if (!response.ok) throw new Error(response.statusText)
-  const body = isDefault ? response.body : response.body?.pipeThrough(new DecompressionStream('gzip'))
-  return new Uint8Array(await new Response(body).arrayBuffer())
+  const schemas = isDefault ? response : new Response(response.body?.pipeThrough(new DecompressionStream('gzip')))
+  return new Uint8Array(await schemas.arrayBuffer())
 }
 
 function throwLoadError(what: string): never {

@@ -83,7 +83,7 @@ t.test('the label of an advance stays clear of the marks on a phone', options, a
 
 t.test("a study's wide table does not shrink its plots on a phone", options, async t => {
   const text =
-    'vary: { cluster.stores: [1, 3], cluster.nodes: [0, 1] }\nsteps: [{ wait: { get: pods }, measure: time }]'
+    'vary: { cluster.stores: [1, 3], cluster.controllerManagers: [1, 2], cluster.apiservers: [1, 2] }\nsteps: [{ fault: { action: kill, targets: [apiserver] } }, { wait: { get: pods }, measure: time }]'
   const study = readStudy('wide.yaml', text, {})
   const results = new StudyResults(study)
   const measures = [{ name: 'time', unit: 'ms', value: 1234 }]

@@ -73,6 +73,7 @@ t.test('the fan-out of a write works in Chromium', { ...unlessChromium, timeout:
 
   await t.test("an object's details lead to its last write", async t => {
     await page.getByRole('tab', { name: 'Objects' }).click()
+    await page.getByRole('button', { name: 'All', exact: true }).click()
     await page.getByRole('searchbox').fill('EndpointSlice web')
     await page.getByRole('treeitem').first().click()
     await click('Who saw its last write?')
