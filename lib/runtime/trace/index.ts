@@ -39,7 +39,6 @@ export type {
   NetworkRecord,
   NoteRecord,
   ObjectRecord,
-  SnapshotRecord,
   TracedObject,
   TraceHeader,
   TraceRecord,

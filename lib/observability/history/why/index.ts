@@ -6,7 +6,6 @@ export { type ComponentState, componentsInTrace, type PresentLookup } from './co
 export { componentsAtEnd } from './earlier-moment.js'
 export { answerEffects, type EffectsAnswer } from './effects.js'
 export { type Explanation, explain, type Step } from './explanation.js'
-export { stops } from './fault-spans.js'
 export { buildCauseGraph, type GraphStep } from './graph.js'
 export { type Change, History, isWrite, type ObjectState, type Recorded } from './history.js'
 export { importantAspects, isImportant } from './importance.js'

@@ -17,7 +17,7 @@ import {
   type TraceRecord
 } from '../../../runtime/trace/index.js'
 import { HistoryBuffer, isWarningLine, type ObjectText } from '../stream/index.js'
-import { ObjectFeed, type ObjectIdentity } from './object-feed.js'
+import { ObjectFeed } from './object-feed.js'
 import { TraceClock } from './trace-clock.js'
 
 export type RecorderContext = Pick<
@@ -86,10 +86,6 @@ export class ClusterRecorder {
       },
       onEarlierVersions: (records, sinceUs) => this.history.addEarlier(records, sinceUs)
     })
-  }
-
-  findObject(key: string): Flow<ObjectIdentity | undefined> {
-    return this.#feed.findObject(key)
   }
 
   /**

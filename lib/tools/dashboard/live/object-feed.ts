@@ -61,12 +61,6 @@ const watchWindow = 1024
 const batchIntervalMs = 100
 const decoder = new TextDecoder()
 
-export interface ObjectIdentity {
-  readonly apiVersion: string
-  readonly kind: string
-  readonly metadata: { readonly name: string; readonly namespace?: string }
-}
-
 export class ObjectFeed {
   /** The data that the feed is still loading. 'store' means that the store has not responded yet. */
   waitingFor: 'store' | 'present' | 'past' | 'nothing' = 'store'
@@ -100,25 +94,6 @@ export class ObjectFeed {
       const current = yield* this.#store.revision(this.#listener.nowMs + openTimeoutMs)
       if (current.ok) this.#lastPoll = { revision: current.value.revision, atUs: this.#listener.nowUs() }
     }
-  }
-
-  /** Returns the kind and name of the object at a key such as `deployments/default/web`, if it exists. */
-  *findObject(key: string): Flow<ObjectIdentity | undefined> {
-    if (!this.#existingKeys.has(key)) return undefined
-    const storeKey = objectKeys.key + key
-    const kvs = yield* this.#store.readAll(
-      { key: storeKey, end: `${storeKey}\0` },
-      this.#revision,
-      this.#listener.nowMs + openTimeoutMs
-    )
-    const object =
-      typeof kvs === 'string' || kvs[0] === undefined
-        ? undefined
-        : decodeStoreEvent(0, { type: 'put', kv: kvs[0] })?.object
-    if (object === undefined || object === null) return undefined
-    const { apiVersion, kind, metadata } = object
-    const { name, namespace } = metadata
-    return { apiVersion, kind, metadata: namespace === undefined ? { name } : { name, namespace } }
   }
 
   *follow(): Flow<void> {
