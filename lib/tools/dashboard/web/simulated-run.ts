@@ -46,6 +46,8 @@ export class SimulatedRun implements RunDescription {
   #hasCaughtUp: boolean // The worker has reached its goal. The last records come with the next batch.
   /** When the user last acted. The records up to that time may not have been delivered yet. */
   #actedUs = 0
+  /** The time up to which the run is replayed, or was last replayed. */
+  #goalUs: number
   #isStopped = false
   #branch = 0
   #lastId = 0
@@ -56,6 +58,7 @@ export class SimulatedRun implements RunDescription {
     this.#host = host
     this.#start = start
     this.deeds = start.deeds
+    this.#goalUs = start.at !== undefined && 'atUs' in start.at ? start.at.atUs : 0
     this.without = start.without ?? []
     this.#hasCaughtUp = start.at === undefined || start.reportedUntilUs !== undefined
   }
@@ -65,6 +68,11 @@ export class SimulatedRun implements RunDescription {
     const { deeds, without, faults, experiment, nowUs } = this
     const start = { ...this.#start, deeds, without, at: { atUs: nowUs }, reportedUntilUs: nowUs, awaitsReport: false }
     return Object.assign(new SimulatedRun(this.#host, start), { faults, experiment, nowUs, hasArrived: true })
+  }
+
+  /** The run's present, even if its replay has not got there yet. */
+  get endUs(): number {
+    return Math.max(this.nowUs, this.#goalUs)
   }
 
   hasActionsAfter(us: number | undefined): boolean {
@@ -102,6 +110,7 @@ export class SimulatedRun implements RunDescription {
     this.without = without
     this.faults = this.faults.filter(({ recordedUs }) => recordedUs <= us)
     this.nowUs = Math.min(this.nowUs, us)
+    this.#goalUs = fork?.untilUs ?? us
     this.#actedUs = Math.min(this.#actedUs, us)
     if (fork !== undefined) {
       this.experiment &&= { question: this.experiment.question }

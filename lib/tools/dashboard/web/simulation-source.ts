@@ -234,7 +234,7 @@ class SimulationSource implements DashboardSource, TimeControl, RunPair {
     this.#advance?.end()
     this.#isOpening = false
     this.#findShownUs = () => shownUs
-    const untilUs = this.shown.nowUs
+    const untilUs = this.shown.endUs
     this.shown.rewindTo(us, { ...planWithout(this.shown, faults), untilUs })
     this.#listener?.rewound(us, untilUs)
   }

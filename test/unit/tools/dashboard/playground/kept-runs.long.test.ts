@@ -1,12 +1,15 @@
-// Tests in a real browser that the playground discards no action unless the user chooses that.
+// Tests in a real browser that the playground discards no action unless the user chooses that, and that it compares and
+// saves its runs truthfully.
 
 import { readFileSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
 import t from 'tap'
 import { playgroundSite, serveSite } from '../../../../../bin/commands/playground/static-site.js'
-import { readSubmittedExperiment } from '../../../../../lib/tools/chaos/experiment/index.js'
-import { readLink } from '../../../../../lib/tools/dashboard/playground/index.js'
+import { runInSimulator } from '../../../../../lib/hosts/simulator/node/run-chaos-experiment.js'
+import { flattenSteps, readSubmittedExperiment } from '../../../../../lib/tools/chaos/experiment/index.js'
+import { formatLink, readLink } from '../../../../../lib/tools/dashboard/playground/index.js'
 import { openChromium, unlessChromium } from '../browser.js'
+import { webManifest } from './fixture-cluster.js'
 
 const timeout = 60_000
 const twoKills = '#seed=7&deeds=2000:kill:worker-1:down,4000:kill:worker-2:down'
@@ -35,12 +38,13 @@ async function kill(page, node: string) {
   await page.locator('#side').getByRole('button', { name: 'Kill', exact: true }).click()
 }
 
-async function savedSteps(page) {
+async function save(page) {
   const download = page.waitForEvent('download')
   await page.getByRole('button', { name: 'Save as experiment' }).click()
-  const { steps } = readSubmittedExperiment({ text: readFileSync(await (await download).path(), 'utf8') })
-  return steps.filter(({ verb }) => verb === 'fault').map(({ name }) => name)
+  return readSubmittedExperiment({ text: readFileSync(await (await download).path(), 'utf8') })
 }
+
+const namesOfSteps = ({ steps }) => flattenSteps(steps).flatMap(({ verb, name }) => (verb === 'sleep' ? [] : name))
 
 t.test('the playground keeps its runs in Chromium', { ...unlessChromium, timeout: 10 * timeout }, async t => {
   const server = await serveSite(playgroundSite(), 0)
@@ -49,13 +53,14 @@ t.test('the playground keeps its runs in Chromium', { ...unlessChromium, timeout
     await browser.close()
     server.close()
   })
-  const open = async (t, link: string) => {
+  const open = async (t, link: string, awaitsReplay = link !== '') => {
     const context = await browser.newContext({ viewport: { width: 1440, height: 900 } })
     t.teardown(() => context.close())
     const page = await context.newPage()
     page.on('pageerror', error => t.fail(error.message))
     page.setDefaultTimeout(timeout)
     await page.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/${link}`)
+    if (awaitsReplay) await awaitLink(page, /span=/)
     return page
   }
 
@@ -122,11 +127,28 @@ t.test('the playground keeps its runs in Chromium', { ...unlessChromium, timeout
       const page = await openBetweenKills(t)
       await page.locator('output').first().getByText('3.000 s').waitFor()
       await page.getByRole('button', { name: 'Back to now' }).waitFor()
-      t.strictSame(await savedSteps(page), ['kill-worker-1', 'kill-worker-2'])
+      t.strictSame(namesOfSteps(await save(page)), ['kill-worker-1', 'kill-worker-2'])
       await kill(page, 'worker-3')
       await awaitLink(page, /worker-3/)
       t.strictSame(runsIn(page), { original: ['worker-1', 'worker-2'], fork: ['worker-1', 'worker-3'] })
     })
+
+  await t.test('the first difference of two kills is the node that only the original loses', async t => {
+    // A fork reaches the link's time even if it is made while the link is still replayed.
+    const page = await open(t, `${twoKills}&at=62000&view=objects`, false)
+    await whatIfNot(page, 'worker-1').click()
+    const difference = page.getByText(/^First difference at/)
+    t.match(await difference.textContent(), /only in the original: .* marked worker-1 unreachable/)
+  })
+
+  await t.test('a scaling that waited for a heal is saved as an experiment that passes', async t => {
+    const apply = { atUs: 1_000_000, deed: { action: 'apply', text: webManifest } }
+    const { deeds } = readLink('deeds=3000:kill:control-0:power:down,4000:scale:deployments/default/web:2,7000:heal')
+    const page = await open(t, `#${formatLink({ seed: 7, deeds: [apply, ...deeds], at: { atUs: 20_000_000 } })}`)
+    const experiment = await save(page)
+    t.strictSame(namesOfSteps(experiment), ['apply-web', 'kill-control-0', 'scale-web', 'heal-all'])
+    t.hasStrict(await runInSimulator(experiment, { seed: 7 }), { result: 'passed' })
+  })
 
   await t.test('the browser asks before a reload loses actions that no link can hold', async t => {
     const page = await open(t, '#seed=7&at=2000&view=objects')
