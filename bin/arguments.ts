@@ -13,6 +13,7 @@ import {
 } from '../lib/kubernetes/feature-gates/index.js'
 import type { ProxyMode } from '../lib/kubernetes/proxy/index.js'
 import { formatDuration, parseDuration } from '../lib/runtime/std/index.js'
+import { newMembersMax, toMemberAddress } from '../lib/store/operations/index.js'
 import { isServiceRange, serviceRangeDescription } from './settings/service-ip-range.js'
 
 const dayMs = 86_400_000
@@ -104,10 +105,10 @@ export const parseServiceRange = (text: string): string => {
   return text
 }
 
-export const parseMemberAddress = (name: string): string => (name.includes('/') ? name : `${name}/store`)
+export const parseMemberAddress = (name: string): string => toMemberAddress(name)
 export const parseMemberAddresses = (text: string): readonly string[] => text.split(',').map(parseMemberAddress)
 export const parseNewMembers = (text: string): readonly string[] | number =>
-  /^\d+$/.test(text) ? integerParser(0, 7)(text) : parseMemberAddresses(text)
+  /^\d+$/.test(text) ? integerParser(0, newMembersMax)(text) : parseMemberAddresses(text)
 
 export const dataDirOption = (): Option =>
   new Option('--data-dir <directory>', 'the cluster’s data directory').argParser(parseFilePath).default(dataDirDefault)

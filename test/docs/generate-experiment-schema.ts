@@ -32,6 +32,8 @@ const name = text('The name in the report.')
 const namespace = text('Default: default.')
 const retriedFor = described('Repeats a request that the API does not serve, for this long.', ref('duration'))
 const within = described('The time limit. Default: 1m.', ref('duration'))
+const member = text('A member of the store, such as control-1.')
+const members = oneOrList(member)
 const valuesByPath = { type: 'object', additionalProperties: { type: ['string', 'number', 'boolean', 'null'] } }
 
 const conditionFields = {
@@ -105,6 +107,19 @@ const stepKinds = [
     continueOnFailure: described('Runs the later steps even if this one fails.', { type: 'boolean' })
   },
   {
+    store: described('Changes the members of the store, as `kabuki store` does.', {
+      anyOf: [
+        object({ add: member, learner: { type: 'boolean' } }, ['add']),
+        object({ remove: member }, ['remove']),
+        object(
+          { replace: { anyOf: [members, object({ remove: members, add: { anyOf: [members, integer(0, 7)] } })] } },
+          ['replace']
+        )
+      ]
+    }),
+    within
+  },
+  {
     why: text('Reports the answer of `kabuki why` for an object or a leader.'),
     namespace: text('Default: default.'),
     contains: described('Texts that the answer must have.', oneOrList({ type: 'string' }))
@@ -117,7 +132,7 @@ const stepKinds = [
 const isGroup = fields => 'together' in fields || 'steps' in fields
 const measureFields = {
   measure: text('The name under which the time or count of this step is reported.'),
-  since: text('The name of the step at which the measure begins. Default: the last fault.')
+  since: text('The name of the step at which the measure begins. Default: the last fault or `store` step.')
 }
 
 const probeFields = {

@@ -303,17 +303,16 @@ t.test(
     await cluster.chaos.kill('control-1', { power: true, stayDown: true })
     await writeWork(cluster, nextWorkName())
     await cluster.chaos.resume()
-    await control(cluster, 'members', { action: 'add', address: 'control-2/store', isLearner: true })
-    await until('the learner is promoted', () =>
-      control(cluster, 'members', { action: 'promote', address: 'control-2/store' }).catch(() => false)
-    )
+    const operate = async operation => (await control(cluster, 'operateStore', operation)).ok
+    t.ok(await operate({ action: 'add', address: 'control-2/store', isLearner: true }))
+    await until('the learner is promoted', () => operate({ action: 'promote', address: 'control-2/store' }))
     // With two members, a majority needs both.
     await assertFaultsBlockWork(t, cluster, [
       ['control-2', writeWork, faultsWithLinkFailures],
       ['control-2/store', writeWork, faultsWithPowerLoss]
     ])
-    await control(cluster, 'members', { action: 'move-leader', address: 'control-2/store' })
-    await control(cluster, 'members', { action: 'remove', address: 'control-0/store' })
+    t.ok(await operate({ action: 'move-leader', address: 'control-2/store' }))
+    t.ok(await operate({ action: 'remove', address: 'control-0/store' }))
     await until('status does not report the removed member as a problem', async () => {
       const { stdout } = await runNode([command, 'status', '--data-dir', cluster.dataDir])
       return (await actorOf(cluster, 'control-0/store'))?.state === 'down' && /problems +none/.test(stdout)

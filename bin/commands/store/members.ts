@@ -1,9 +1,8 @@
 // The `kabuki store` subcommands that list or change the members of a running cluster's store.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { MembersParams, ReplacementProgress, ReplaceParams } from '../../../lib/hosts/threads/index.js'
-import { addDataDirToCommands } from '../../../lib/hosts/threads/index.js'
-import type { Replacement, StoreMembers, StoreReplacement } from '../../../lib/store/member/index.js'
+import { addDataDirToCommands, type MembersParams } from '../../../lib/hosts/threads/index.js'
+import type { StoreOperationResult } from '../../../lib/store/operations/index.js'
 import { formatTable } from '../../format/table.js'
 import { writeError } from '../../output.js'
 import { type CommandOptions, callCluster, printResult } from '../control-client.js'
@@ -15,82 +14,49 @@ export interface ReplaceOptions extends CommandOptions {
   readonly timeout: number
 }
 
+type Success = Extract<StoreOperationResult, { readonly ok: true }>
+
 const pollIntervalMs = 200
-/** How long to retry an error that may be temporary, such as a new leader that has not yet heard from every member. */
-const retryTimeoutMs = 10_000
+/** This is longer than the cluster takes for any one request. */
+const requestTimeoutMs = 30_000
 
 export async function storeMembers(params: MembersParams, options: CommandOptions): Promise<void> {
-  printMembers(await callCluster<StoreMembers>(options, 'members', params), options)
-}
-
-function printMembers({ members }: StoreMembers, options: CommandOptions): void {
-  const rows = members.map(({ address, isLearner, isStarted, isLeaving }) => [
-    address,
-    isLearner ? 'learner' : isLeaving === true ? 'voter, leaving' : 'voter',
-    isStarted ? 'yes' : 'no'
-  ])
-  printResult(options, { members }, formatTable(['MEMBER', 'ROLE', 'STARTED'], rows))
+  const method = params.action === 'list' ? 'storeMembers' : 'operateStore'
+  printMembers(await request(options, method, params), options)
 }
 
 /** Runs until the replacement is complete. If it is interrupted, the same request resumes where it stopped. */
 export async function replaceStoreMembers(options: ReplaceOptions): Promise<void> {
   const { remove = [], add, timeout } = options
-  let request: ReplaceParams = { ...(add === undefined ? {} : { add }), remove }
-  const startedMs = performance.now()
-  let lastSuccessMs = startedMs
-  let lastPrinted = ''
-  for (;;) {
-    const replaced: ReplacementProgress = await callCluster<ReplacementProgress>(options, 'replaceMembers', request)
-    const { outcome } = replaced
-    request = replaced.wish
-    const nowMs = performance.now()
-    if ('step' in outcome) {
-      lastSuccessMs = nowMs
-      if (outcome.step === 'replaced') return printMembers(outcome, options)
-      const text = formatProgress(outcome)
-      if (text !== lastPrinted && options.output !== 'json') writeError(`  ${text}\n`)
-      lastPrinted = text
-    } else {
-      const text = `${outcome.code}: ${outcome.detail}${hints[outcome.code] ?? ''}`
-      if (isFinal(outcome.code)) throw new Error(addDataDirToCommands(text, options.dataDir))
-      if (nowMs - lastSuccessMs > retryTimeoutMs)
-        throw new Error(addDataDirToCommands(`${text}. ${resumeHint(replaced.wish)}`, options.dataDir))
+  const deadlineMs = performance.now() + timeout
+  let result = await request(options, 'operateStore', { action: 'replace', add, remove })
+  let lastProgress = ''
+  while (result.remainder !== undefined) {
+    const { operation, progress, advice } = result.remainder
+    if (progress !== lastProgress && options.output !== 'json') writeError(`  ${progress}\n`)
+    lastProgress = progress
+    if (performance.now() > deadlineMs) {
+      const message = `not finished after ${Math.round(timeout / 1000)} s: ${progress}. ${advice}`
+      throw new Error(addDataDirToCommands(message, options.dataDir))
     }
-    if (nowMs - startedMs > timeout)
-      throw new Error(
-        addDataDirToCommands(
-          `not finished after ${Math.round(timeout / 1000)} s: ${lastPrinted}. ${resumeHint(replaced.wish)}`,
-          options.dataDir
-        )
-      )
     await sleep(pollIntervalMs)
+    result = await request(options, 'operateStore', operation)
   }
+  printMembers(result, options)
 }
 
-function formatProgress({ step, learning, members }: StoreReplacement): string {
-  if (step === 'joint') {
-    const leaving = members.filter(({ isLeaving }) => isLeaving === true).map(({ address }) => address)
-    return `${leaving.length === 0 ? 'new members are joining' : `leaving: ${leaving.join(', ')}`}; old and new members vote together`
-  }
-  return `catching up: ${learning.map(({ address, has, of }) => `${address} has ${has} of ${of} entries`).join(', ')}`
+async function request(options: CommandOptions, method: string, params: object): Promise<Success> {
+  const result = await callCluster<StoreOperationResult>(options, method, params, requestTimeoutMs)
+  if (!result.ok) throw new Error(addDataDirToCommands(result.error, options.dataDir))
+  return result
 }
 
-const isFinal = (code: string): boolean =>
-  [
-    'invalid',
-    'member exists',
-    'member not found',
-    'too many learners',
-    'not enough started members',
-    'unknown message'
-  ].includes(code)
-
-const hints: Readonly<Record<string, string>> = {
-  unhealthy: ': heal the members that do not respond, or remove them (--remove)',
-  'member exists': ' (--add)',
-  'member not found': ': `kabuki store members` lists them',
-  'too many learners': ': remove a learner with `kabuki store remove`, or include it in --add'
+function printMembers({ members }: Success, options: CommandOptions): void {
+  const rows = members.map(member => [member.address, roleOf(member), member.isStarted ? 'yes' : 'no'])
+  printResult(options, { members }, formatTable(['MEMBER', 'ROLE', 'STARTED'], rows))
 }
 
-const resumeHint = ({ add, remove }: Replacement): string =>
-  `Progress is saved; to continue, run \`kabuki store replace --add ${add.length === 0 ? '0' : add.join(',')}${remove.length === 0 ? '' : ` --remove ${remove.join(',')}`}\``
+function roleOf({ isLearner, isLeaving }: Success['members'][number]): string {
+  if (isLearner) return 'learner'
+  return isLeaving === true ? 'voter, leaving' : 'voter'
+}

@@ -44,6 +44,8 @@ export interface SimulatedHostOptions {
   /** The client through which the host sends messages. It runs on a machine that faults do not affect. */
   readonly client: SimClient
   readonly spec: SimulatedHostSpec
+  /** The addresses of the members that the store has removed. */
+  readonly removed?: ReadonlySet<string>
   /**
    * True for the host of a nemesis, which tests harder than a user can. A one-way cut lets the other direction pass,
    * corruption can hit any file of a store member, and a member is not told that its disk has become full.
@@ -124,7 +126,10 @@ export class SimulatedHost implements FaultHost {
   }
 
   parts(onlyNode?: string): readonly ComponentInfo[] {
-    return this.#components.all(onlyNode)
+    const { removed } = this.#options
+    return this.#components
+      .all(onlyNode)
+      .map(part => (removed?.has(part.address) ? { ...part, standing: 'removed' } : part))
   }
 
   topology({ pods }: TopologyQuery): HostResult<FaultTopology> {
@@ -264,7 +269,8 @@ export class SimulatedHost implements FaultHost {
   }
 
   #childrenOf(machine: string): PlannedMachine['children'] {
-    return this.#machines.find(({ name }) => name === machine)?.children ?? []
+    const children = this.#machines.find(({ name }) => name === machine)?.children ?? []
+    return children.filter(({ address }) => this.#options.removed?.has(address) !== true)
   }
 
   #runFlow<T>(work: (ctx: ClientContext) => Flow<T | FaultError>): HostResult<T> {

@@ -34,6 +34,7 @@ import {
 import { AdvancedTime } from './advanced-time.js'
 import type { PlannedMachine, SimulatedClusterSpec } from './cluster-spec.js'
 import { SimulatedHost } from './injector-backend.js'
+import { MemberPlacement } from './member-placement.js'
 import { runSteps } from './virtual-time-generator-runner.js'
 
 export interface SimulatedClusterOptions {
@@ -62,6 +63,7 @@ export class SimulatedCluster {
   readonly injector: Injector
   readonly advancedTime: AdvancedTime
   readonly network: SimulatedNetwork
+  readonly placement: MemberPlacement
   readonly #client: SimClient
   readonly #host: SimulatedHost
   readonly #apiOf: (ctx: ClientContext) => ApiClient
@@ -96,11 +98,24 @@ export class SimulatedCluster {
     this.#apiOf = ctx =>
       new ApiClient(ctx, { apiservers, failsOver: true, fieldManager: 'kabuki', timeoutMs: apiTimeoutMs })
     this.advancedTime = new AdvancedTime(world)
+    const placement = new MemberPlacement({
+      world,
+      client: this.#client,
+      machines,
+      startMachine: machine => this.startMachine(machine, supervisor)
+    })
+    this.placement = placement
     this.#host = new SimulatedHost({
       world,
       advancedTime: this.advancedTime,
       client: this.#client,
-      spec,
+      spec: {
+        ...spec,
+        get machines() {
+          return placement.machines
+        }
+      },
+      removed: placement.removed,
       apiOf: this.#apiOf,
       sentence: () => this.#sentenceOverride,
       powerOff: machine => this.injector.powerOff(machine)

@@ -32,7 +32,7 @@ export type { StoreChangesParams, StoreChangesReply } from './control/read-chang
 export { clusterStoppingMessage, handleControlRequest } from './control/request-dispatcher.js'
 export type { HistoryOptions, RequestFilter } from './control/request-history.js'
 export type { ResetOptions } from './control/reset-to-baseline.js'
-export type { MembersParams, ReplacementProgress, ReplaceParams } from './control/store-members.js'
+export type { MembersParams } from './control/store-operations.js'
 export type { SettleParams, SettleReply } from './control/wait-until-idle.js'
 export type { FirstWrite } from './control/write-recovery-time.js'
 export {

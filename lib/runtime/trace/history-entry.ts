@@ -206,6 +206,8 @@ export interface FaultEntry {
   readonly pods?: readonly string[] | undefined
   /** Set if the fault is over once it has struck, like a kill after which the target restarts. */
   readonly isInstant?: true | undefined
+  /** Set if this is an administrator's operation, such as replacing a store member. It is always instant. */
+  readonly isOperation?: true | undefined
   /** How strong a fault of a link, disk or clock is. Releases before 0.8.0 did not record it. */
   readonly strength?: FaultStrength | undefined
   /** The components that were leaders when the fault began, among its targets or on its machines. */

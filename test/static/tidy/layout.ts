@@ -147,6 +147,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/store/auth': { imports: ['lib/runtime/std'] },
   'lib/store/mvcc': { imports: ['lib/runtime/std', 'lib/store/auth'], packages: ['sorted-btree'] },
   'lib/store/member': { imports: [...ports, ...of('store', 'storage raft wal auth mvcc')] },
+  'lib/store/operations': { imports: ['lib/runtime/actor'], types: ['lib/runtime/trace', 'lib/store/member'] },
   'lib/store/etcd': { imports: [...ports, 'lib/runtime/protobuf', ...state] },
   'lib/store/etcd-storage': { imports: [...ports, 'lib/runtime/protobuf', 'lib/store/storage'] },
 
@@ -502,6 +503,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/tools/chaos/experiment': {
     imports: [
+      'lib/store/operations',
       'lib/runtime/trace',
       'lib/observability/history/why',
       'lib/kubernetes/container-environment',
@@ -708,6 +710,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/hosts/simulator/experiment': {
     imports: [
+      'lib/store/operations',
       'lib/kubernetes/container-environment',
       'lib/kubernetes/volumes',
       'lib/kubernetes/network',
@@ -786,7 +789,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/hosts/threads/namespaces',
       ...realPorts,
       'lib/runtime/protobuf',
-      ...of('store', 'wal member etcd-storage'),
+      ...of('store', 'wal member operations etcd-storage'),
       ...of('kubernetes', 'feature-gates names object aspects health network network/ingress-router/node proxy'),
       ...of('containers', 'images faulty-volume faulty-volume/node'),
       ...of(
@@ -869,6 +872,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   bin: {
     imports: [
+      'lib/store/operations',
       'lib/tools/manifests',
       ...component,
       ...of('runtime', 'threads sim trace'),
@@ -900,7 +904,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/tools/findings',
       'lib/tools/findings/node'
     ],
-    types: ['lib/store/member', 'lib/kubernetes/proxy', 'lib/tools/study/report'],
+    types: ['lib/kubernetes/proxy', 'lib/tools/study/report'],
     packages: ['commander', 'csv-parse', 'text-table'],
     node: true
   },

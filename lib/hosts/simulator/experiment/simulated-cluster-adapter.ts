@@ -30,6 +30,7 @@ import type { ActorFacts, ActorInspection, ActorScrape, Flow } from '../../../ru
 import type { PendingResult as SimulatedResult, WorldObserver } from '../../../runtime/sim/index.js'
 import { formatDuration } from '../../../runtime/std/index.js'
 import type { HistoryRecord, TracedObject, TraceRecord } from '../../../runtime/trace/index.js'
+import type { StoreOperation, StoreOperationResult } from '../../../store/operations/index.js'
 import {
   type AdvanceResult,
   type ApiCall,
@@ -53,6 +54,7 @@ import { PodServers } from './pod-servers.js'
 import { ProbeRelay } from './probe-relay.js'
 import { ServerEvidence } from './server-evidence.js'
 import { advanceSimulatedClock } from './simulated-advance.js'
+import { SimulatedStoreOperations } from './store-operations.js'
 import { StoredObjects } from './stored-objects.js'
 import { type ControllerSupervisorLoader, planControllerMachine, startController } from './user-controllers.js'
 
@@ -115,6 +117,7 @@ export class SimulatedHost implements ExperimentHost {
   readonly #injectFault: NonNullable<SimulateExperimentOptions['injectFault']>
   readonly #objects = new StoredObjects()
   readonly #history = new ClusterHistory()
+  readonly #storeOperations: SimulatedStoreOperations
   readonly #nodeCount: number
   readonly #startMsMax: number
   readonly #apiservers: readonly string[]
@@ -162,6 +165,7 @@ export class SimulatedHost implements ExperimentHost {
         ? { observer: { ...observing, record: handleRecord, message: handleMessage } }
         : { onMessage: handleMessage })
     })
+    this.#storeOperations = new SimulatedStoreOperations(this.cluster)
     const proberArgs = proberArgsOf(machines)
     const podPrefixes = proberArgs?.podPrefixes ?? {}
     const nodes = new NodeStates(this.cluster, Object.keys(podPrefixes))
@@ -317,6 +321,11 @@ export class SimulatedHost implements ExperimentHost {
     const mayChange = faults.some(({ hits }) => hits !== undefined) || ended.some(({ flood }) => flood !== undefined)
     if (this.#faults?.value === undefined || mayChange) this.#faults = this.cluster.list(faultOwner)
     return this.#faults
+  }
+
+  operateStore(operation: StoreOperation): PendingResult<StoreOperationResult> {
+    this.#isApiFaulty = true
+    return this.#storeOperations.perform(operation)
   }
 
   addController(controller: NewController): PendingResult<undefined> {

@@ -5,6 +5,7 @@ import type { ControlRequest } from '../../../io/control/node/index.js'
 import type { KabukiApiRequest } from '../../../kubernetes/apiserver/index.js'
 import type { NewController } from '../../../kubernetes/topology/index.js'
 import type { Question } from '../../../observability/history/why/index.js'
+import type { StoreOperation } from '../../../store/operations/index.js'
 import type { ClientBatch } from '../../../tools/chaos/clients/index.js'
 import type { ContainerCommand, ContainerImage } from '../../../tools/chaos/experiment/index.js'
 import type { Probe } from '../../../tools/chaos/probe/index.js'
@@ -34,7 +35,6 @@ import {
   reset
 } from './reset-to-baseline.js'
 import { collectClusterStatus, type StatusSource } from './status.js'
-import { changeMembers, type MembersParams, type ReplaceParams, replaceMembers } from './store-members.js'
 import { readSnapshotChunk, type SnapshotChunkParams, takeSnapshot } from './store-snapshot.js'
 import type { SettleParams, SettlingCluster } from './wait-until-idle.js'
 import type { ProbedCluster } from './write-recovery-time.js'
@@ -207,10 +207,10 @@ function handleMachineRequest(cluster: ControlledCluster, method: string, params
     case 'follow':
     case 'skipIdle':
       return handleClockRequest(cluster, method, params)
-    case 'members':
-      return changeMembers(cluster, params as MembersParams)
-    case 'replaceMembers':
-      return replaceMembers(cluster, params as ReplaceParams)
+    case 'storeMembers':
+      return import('./store-operations.js').then(({ listStoreMembers }) => listStoreMembers(cluster))
+    case 'operateStore':
+      return import('./store-operations.js').then(({ operateStore }) => operateStore(cluster, params as StoreOperation))
     case 'addNode':
       return cluster.enqueueChange(async () =>
         (await import('./add-remove-nodes.js')).addNode(cluster, params as NodeOptions)

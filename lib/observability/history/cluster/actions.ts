@@ -9,7 +9,7 @@ export function actionOfEntry({ atUs, entry }: HistoryRecord): ActionRecord | un
   const isAction = entry.type === 'action' && entry.failure === undefined
   if (!isFault && !isAction) return undefined
   const targets = [...new Set(entry.targets.flatMap(target => target.split('>')))]
-  const isHarm = entry.type === 'fault' || entry.isHarm === true
+  const isHarm = entry.type === 'fault' ? entry.isOperation !== true : entry.isHarm === true
   return { what: 'deed', atUs, deed: entry.action, text: entry.text, targets, isHarm }
 }
 

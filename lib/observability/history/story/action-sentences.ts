@@ -1,4 +1,4 @@
-// Tells what was done to a cluster from outside: faults, heals, and the actions of a page's user.
+// Tells what was done to a cluster from outside: faults, heals, operations, and the actions of a page's user.
 
 import type { ActionEntry, FaultEntry } from '../../../runtime/trace/index.js'
 import type { Recorded } from '../why/index.js'
@@ -14,9 +14,10 @@ const mergeOf = (id: string, isFailure: boolean): NonNullable<Statement['merge']
 })
 
 export function tellFault(record: Recorded<FaultEntry>, context: StoryContext): Statement | undefined {
-  const { phase, id, isExpired, targets } = record.entry
+  const { phase, id, isExpired, isOperation, targets } = record.entry
   const subject = targets[0] ?? ''
-  if (phase === 'began') return { tone: 'harm', subject, text: describeFault(record), merge: mergeOf(id, false) }
+  const tone = isOperation === true ? 'plain' : 'harm'
+  if (phase === 'began') return { tone, subject, text: describeFault(record), merge: mergeOf(id, false) }
   // A heal has a sentence of its own.
   if (isExpired !== true) return undefined
   const start = context.causes.faults.find(id, record.position)

@@ -10,6 +10,7 @@ import type { NewController, TimingName } from '../../../kubernetes/topology/ind
 import type { ComponentState, Explanation } from '../../../observability/history/why/index.js'
 import type { ActorFacts, ActorInspection, ActorScrape } from '../../../runtime/actor/index.js'
 import type { CallsRecord, HistoryRecord, TracedObject } from '../../../runtime/trace/index.js'
+import type { StoreOperation, StoreOperationResult } from '../../../store/operations/index.js'
 import type { ClientBatch, ClientBatchResult } from '../clients/index.js'
 import type { Probe, ProbeCallResult } from '../probe/index.js'
 
@@ -42,6 +43,8 @@ export interface ExperimentHost {
   inject(fault: Fault, path?: string): PendingResult<Injected>
   /** Lists the faults of this run. */
   faults(): PendingResult<FaultList>
+  /** Sends one request of `kabuki store`. The result says what is left to do. */
+  operateStore(operation: StoreOperation): PendingResult<StoreOperationResult>
   /** Starts a user's controller on its own machine. It is done once the controller has listed its kinds. */
   addController(controller: NewController): PendingResult<unknown>
   /** Lists the crashes of users' controllers by address. In the simulator, a crash ends the run. */

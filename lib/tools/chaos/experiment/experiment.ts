@@ -3,6 +3,7 @@
 
 import type { Fault } from '../../../faults/index.js'
 import type { ClusterConfig, NewController } from '../../../kubernetes/topology/index.js'
+import type { StoreOperation } from '../../../store/operations/index.js'
 import type { Manifest as ParsedManifest } from '../../manifests/index.js'
 import type { Probe, percentiles } from '../probe/index.js'
 import type { ExperimentCondition, ObjectSelection } from './expected-condition.js'
@@ -175,7 +176,7 @@ export const recordsMetrics = ({ series }: Experiment): boolean => series.some(e
 
 export interface Measure {
   readonly name: string
-  /** The name of the step at whose start the measure begins. By default, it begins at the last fault. */
+  /** The name of the step at whose start the measure begins. The default is the last fault or `store` step. */
   readonly since: string | undefined
 }
 
@@ -205,6 +206,7 @@ export type StepAction =
       /** If this is not empty, only the pods of these are evicted. A name is such as `deployment/web`. */
       readonly workloads?: readonly string[]
     }
+  | { readonly verb: 'store'; readonly operation: StoreOperation; readonly withinMs: number }
   /** The answer must have each text of `contains`. */
   | { readonly verb: 'why'; readonly target: string; readonly namespace: string; readonly contains: readonly string[] }
   | { readonly verb: 'run'; readonly command: string; readonly exitCode: number; readonly withinMs: number }
@@ -218,6 +220,9 @@ interface StepOptions {
 export type ActionStep = ExperimentElement & StepAction & StepOptions
 export type ExperimentStep =
   ActionStep | (ExperimentElement & { readonly verb: 'together' | 'steps'; readonly steps: readonly ExperimentStep[] })
+
+/** Whether later measures begin at this step, unless they name another. */
+export const startsMeasures = ({ verb }: ActionStep): boolean => verb === 'fault' || verb === 'store'
 
 /** Flattens nested groups of steps into their single steps, in file order. */
 export const flattenSteps = (steps: readonly ExperimentStep[]): readonly ActionStep[] =>

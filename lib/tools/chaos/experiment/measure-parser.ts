@@ -9,7 +9,8 @@ import {
   flattenSteps,
   floodCounts,
   type Measure,
-  measuresMax
+  measuresMax,
+  startsMeasures
 } from './experiment.js'
 import { isBounded, readRequiredText } from './value-parsers.js'
 
@@ -79,7 +80,7 @@ function validateFlood(fields: ConfigReader, step: ActionStep, id: string, earli
 function validateStart(fields: ConfigReader, step: ActionStep, stepsSoFar: readonly ActionStep[]): void {
   const since = step.measure?.since
   if (since === undefined) {
-    if (step.verb !== 'count' && !stepsSoFar.some(({ verb }) => verb === 'fault'))
+    if (step.verb !== 'count' && !stepsSoFar.some(startsMeasures))
       fields.fault(`${step.path}.measure`, 'follows no fault: give an earlier step a `name`, and add `since: NAME`')
   } else if (step.verb === 'count' && step.counted.type === 'objects')
     fields.fault(`${step.path}.since`, 'does not apply, because objects are counted as they are at this step')

@@ -8,7 +8,7 @@ import { awaitResult, type ExperimentHost, ExperimentRunError, type Task } from 
 import { type ConditionObserver, keepWatching } from './condition-observer.js'
 import { ConditionTracker } from './condition-tracker.js'
 import { type ConditionResult, countPassing, type ObjectSelection } from './expected-condition.js'
-import type { ActionStep, Counted } from './experiment.js'
+import { type ActionStep, type Counted, startsMeasures } from './experiment.js'
 import { type ExperimentProber, failedCallsMax } from './prober.js'
 
 export interface MeasureResult {
@@ -99,7 +99,7 @@ export class Measurer {
 
   #mark(step: ActionStep, atMs: number): void {
     this.#stepStartsMs.set(step.name, atMs)
-    if (step.verb === 'fault') this.#lastFaultMs = atMs
+    if (startsMeasures(step)) this.#lastFaultMs = atMs
   }
 
   /** The time of the poll remains if no change explains the result, as after a pause. */

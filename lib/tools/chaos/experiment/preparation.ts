@@ -34,6 +34,7 @@ import { findEndpointPods } from './selected-pods.js'
 import { describeUncheckedField, serverFieldsOf } from './server-fields.js'
 import type { StepExecutor } from './step-executor.js'
 import { pathInFault } from './step-parser.js'
+import { mayAddMembers } from './store-step.js'
 import { describeUnhealthyPods } from './unhealthy-pods.js'
 import type { WorkloadRunner } from './workload/workload-runner.js'
 
@@ -155,7 +156,9 @@ function* checkTargets(host: ExperimentHost, steps: readonly ActionStep[], isPod
     ({ name }) => name
   )
   const ids = steps.flatMap(step => (step.verb === 'fault' ? (step.fault.id ?? []) : []))
+  let mayHaveNewMembers = false
   for (const step of steps) {
+    mayHaveNewMembers ||= mayAddMembers(step)
     if (step.verb === 'drain' && !nodes.includes(step.node))
       throw new ExperimentRunError(
         `there is no node ${step.node}; there are ${firstNames(nodes, 5) || 'none'}`,
@@ -167,6 +170,8 @@ function* checkTargets(host: ExperimentHost, steps: readonly ActionStep[], isPod
       step.fault.targets.some(target => ids.includes(target))
     )
       continue
+    // The members that a step adds are not in the topology yet, so these targets are checked at their own step.
+    if (mayHaveNewMembers && !isPodPass) continue
     try {
       if (topologyQueryFor(step.fault).pods === isPodPass) dryRunFault(step.fault, topology)
     } catch (error) {
@@ -190,8 +195,8 @@ function dryRunFault(fault: Fault, topology: FaultTopology): void {
 }
 
 /**
- * Validates the component and resource names in the experiment. Resource names are skipped if a step may define new
- * resources.
+ * Validates the component and resource names in the experiment. Either kind of name is skipped if a step may add to
+ * that kind.
  */
 function* checkNames(
   { steps: groups, always, eventually }: Experiment,
@@ -202,8 +207,9 @@ function* checkNames(
     step.verb === 'run' ||
     (step.verb === 'apply' && step.manifests.some(({ object }) => object.kind === 'CustomResourceDefinition'))
   const areResourcesKnown = !steps.some(mayDefineResources)
+  const areComponentsKnown = !steps.some(mayAddMembers)
   for (const element of [...always, ...steps, ...eventually]) {
-    if ('condition' in element && (areResourcesKnown || 'parts' in element.condition.of))
+    if ('condition' in element && ('parts' in element.condition.of ? areComponentsKnown : areResourcesKnown))
       yield* observer.check(element.condition)
     else if ('object' in element && areResourcesKnown) yield* client.resolveResource(element.object)
   }

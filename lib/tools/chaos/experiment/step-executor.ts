@@ -28,6 +28,7 @@ import { toConditionResult, writeObjects } from './object-writes.js'
 import type { ExperimentProber } from './prober.js'
 import type { FloodReport } from './report.js'
 import { resolveSelection } from './selected-pods.js'
+import { operateStore } from './store-step.js'
 import type { FaultPeriod } from './timeline.js'
 import { awaitWatchers } from './watchers-step.js'
 import { askWhy } from './why-step.js'
@@ -206,7 +207,7 @@ export class StepExecutor {
 
   *execute(step: ExecutedStep): Task<ConditionResult> {
     const disruption = { step, atMs: this.#host.nowMs(), isFinished: false }
-    if (step.verb === 'drain' || step.verb === 'delete') this.disruptions.push(disruption)
+    if (['drain', 'delete', 'store'].includes(step.verb)) this.disruptions.push(disruption)
     const result = yield* this.#execute(step)
     disruption.isFinished = true
     if (step.verb.startsWith('await') || ['sleep', 'wait', 'expect', 'why'].includes(step.verb)) return result
@@ -254,6 +255,8 @@ export class StepExecutor {
         return yield* writeObjects(host, this.#client, step)
       case 'drain':
         return yield* this.#drain(step)
+      case 'store':
+        return yield* operateStore(host, step)
       case 'why':
         return yield* askWhy(host, this.#client, step)
       case 'run':

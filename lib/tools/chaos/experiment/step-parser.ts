@@ -3,6 +3,7 @@
 import { FaultError, formatFault, readFault } from '../../../faults/index.js'
 import { ConfigReader, isMap } from '../../../kubernetes/object/index.js'
 import { firstNames, formatCount, formatDuration } from '../../../runtime/std/index.js'
+import { formatStoreOperation } from '../../../store/operations/index.js'
 import {
   ObjectLimit,
   type Manifest as ParsedManifest,
@@ -33,6 +34,7 @@ import {
   withinMsDefault
 } from './experiment.js'
 import { readCounted, readMeasure } from './measure-parser.js'
+import { readStoreOperation } from './store-step-parser.js'
 import { readDuration, readMapList, readRequiredText } from './value-parsers.js'
 
 interface LoadOptions {
@@ -57,6 +59,7 @@ const verbs = [
   'patch',
   'delete',
   'drain',
+  'store',
   'why',
   'run',
   'together',
@@ -153,6 +156,11 @@ export class StepReader {
           continues: fields.flag('continueOnFailure', false),
           workloads: readWorkloadNames(fields, 'workloads')
         }
+      case 'store': {
+        const operation = readStoreOperation(fields)
+        const withinMs = within()
+        return operation && { verb, operation, withinMs }
+      }
       case 'why':
         return {
           verb,
@@ -356,6 +364,8 @@ function formatAction(action: StepAction): string {
       return `${action.verb} ${formatObjectSelection(action.object)}`
     case 'drain':
       return `drain ${action.node}`
+    case 'store':
+      return formatStoreOperation(action.operation)
     case 'why':
       return `kabuki why ${action.target}${action.namespace === 'default' ? '' : ` -n ${action.namespace}`}`
     case 'run':

@@ -143,6 +143,7 @@ function createHost(
     topology: query => callControl('targets', query),
     inject: fault => callControl('injectOwnFault', { fault, owner }),
     faults: () => callControl('ownFaults', { owner }),
+    operateStore: operation => callControl('operateStore', operation),
     addController: controller => callControl('addController', controller),
     controllerCrashes: () => toPendingResult(control('crashes', {}).then(reply => (reply as CrashesReply).controllers)),
     removeController: name => callControl('removeController', { name }),

@@ -31,6 +31,7 @@ t.test('the schema and the parser agree on valid files and common mistakes', asy
   const top = text => `{steps: [{wait: 0}], ${text}}`
   const step = text => `steps: [{${text}}]`
   const pairs = [
+    [step('store: {replace: {remove: [control-0], add: 2}}'), step('store: {add: control-3, remove: control-0}')],
     [top('$schema: x.json'), top('alway: []')],
     [top('cluster: {nodes: 100, kubernetesVersion: 1.36}'), top('cluster: {nodes: 5001}')],
     [
@@ -69,7 +70,7 @@ t.test('the schema has exactly the fields that the parser suggests for an unknow
   t.strictSame(steps.map(({ required }) => required[0]).sort(), suggested(['steps: [{x: 1}]']))
   for (const step of steps) {
     const [verb] = step.required
-    const values = verb === 'wait' ? ['{}', '1s'] : ['{}']
+    const values = { wait: ['{}', '1s'], store: ['{add: control-3}'] }[verb] ?? ['{}']
     check(step, ...values.map(value => `steps: [{${verb}: ${value}, x: 1}]`))
   }
 })

@@ -1,0 +1,50 @@
+// Parses the step `store`. Its operations and their fields have the names of the subcommands and flags of
+// `kabuki store`.
+
+import { type ConfigReader, isMap } from '../../../kubernetes/object/index.js'
+import { newMembersMax, type StoreOperation, toMemberAddress } from '../../../store/operations/index.js'
+import { readRequiredText } from './value-parsers.js'
+
+const readers: Readonly<Record<string, (fields: ConfigReader) => StoreOperation>> = {
+  add: fields => ({ action: 'add', address: readMember(fields, 'add'), isLearner: fields.flag('learner', false) }),
+  remove: fields => ({ action: 'remove', address: readMember(fields, 'remove') }),
+  replace: readReplacement
+}
+
+export function readStoreOperation(step: ConfigReader): StoreOperation | undefined {
+  const fields = isMap(step.raw('store')) ? step.map('store') : undefined
+  const [reader, other] = Object.entries(readers).filter(([name]) => fields?.names.includes(name))
+  if (fields === undefined || reader === undefined || other !== undefined) {
+    step.fault('store', `needs exactly one of ${Object.keys(readers).join(', ')}, such as { remove: control-1 }`)
+    return undefined
+  }
+  const [, read] = reader
+  const operation = read(fields)
+  fields.endWithChoices()
+  return operation
+}
+
+const readMember = (fields: ConfigReader, key: string): string =>
+  toMemberAddress(readRequiredText(fields, key, 'a member, such as control-1'))
+
+function readMembers(fields: ConfigReader, key: string): string[] {
+  return Array.isArray(fields.raw(key)) ? fields.texts(key).map(toMemberAddress) : [readMember(fields, key)]
+}
+
+function readReplacement(step: ConfigReader): StoreOperation {
+  const fields = isMap(step.raw('replace')) ? step.map('replace') : undefined
+  const remove = fields === undefined ? readMembers(step, 'replace') : readOldMembers(fields)
+  const add = fields && readNewMembers(fields)
+  fields?.endWithChoices()
+  const addedCount = typeof add === 'object' ? add.length : (add ?? 0)
+  if (remove.length + addedCount === 0) step.fault('replace', 'needs a member to remove or to add')
+  return { action: 'replace', add, remove }
+}
+
+const readOldMembers = (fields: ConfigReader): string[] => (fields.has('remove') ? readMembers(fields, 'remove') : [])
+
+function readNewMembers(fields: ConfigReader): string[] | number | undefined {
+  if (!fields.has('add')) return undefined
+  if (typeof fields.raw('add') === 'number') return fields.whole('add', 0, { min: 0, max: newMembersMax })
+  return readMembers(fields, 'add')
+}
