@@ -15,6 +15,8 @@ export interface FaultConditions {
   readonly gone: string[]
   /** The grace periods of each node that is terminating its pods before it powers off. */
   readonly shuttingDown: Record<string, readonly ShutdownGrace[]>
+  /** The grace period of each control plane machine whose components are exiting before it powers off. */
+  readonly stoppingControlPlane: Record<string, { readonly seconds: number; readonly addresses: readonly string[] }>
   /** The exhausted resources of each machine. */
   readonly exhausted: Record<string, readonly StarvedResource[]>
   /** The condition of each one-way link between machines, keyed by `from>to`. */
@@ -42,6 +44,7 @@ export const emptyConditions = (): FaultConditions => ({
   unpowered: [],
   gone: [],
   shuttingDown: {},
+  stoppingControlPlane: {},
   exhausted: {},
   links: {},
   traffic: [],

@@ -11,7 +11,7 @@ import type { FaultTopology, PodInfo } from './targets/topology.js'
 /** The type of targets that a fault accepts. It determines which lists of its `AffectedTargets` are filled. */
 export type TargetType =
   | 'part' // Machines, threads and actors.
-  | 'component' // Like `'part'`, but the fault rejects a whole machine.
+  | 'component' // Like `'part'`, but the fault rejects a whole node.
   | 'apiserver' // The `fromNodes` option also fills `clients`.
   | 'part or pod'
   | 'part or nothing'
@@ -43,6 +43,8 @@ export interface FaultKind<Name extends string = string, Options = object> {
    * the API.
    */
   readonly supportsExternalNodes?: true
+  /** True if a fault on nodes also takes control plane machines. A glob matches those only if it matches no node. */
+  readonly takesControlPlane?: true
   /** True if the host counts how often the fault fires. */
   readonly countsHits?: true
   /** True if validation depends on other faults of this kind, so that a host must inject them one at a time. */
@@ -61,10 +63,10 @@ export interface FaultKind<Name extends string = string, Options = object> {
    * Defined for faults that keep components down or paused. Returns the names of the components that are held from the
    * start, which become `hit.held`.
    */
-  heldComponents?(resolved: ResolvedFault<Options>): readonly string[] | undefined
+  heldComponents?(resolved: ResolvedFault<Options>, topology: FaultTopology): readonly string[] | undefined
   /** Returns the time after which the fault ends. The default is `forMs`. */
   endsAfterMs?(fault: FaultBase & Options): number | undefined
-  actions?(resolved: ResolvedFault<Options>): readonly HostAction[]
+  actions?(resolved: ResolvedFault<Options>, topology: FaultTopology): readonly HostAction[]
   /**
    * Returns the message that the command prints. The default is `descriptions`, the host's descriptions of the actions.
    */

@@ -66,7 +66,7 @@ const parametersByTargetType: Readonly<Record<TargetType, readonly (readonly [na
   component: [
     [
       'component',
-      'a store member, apiserver, controller-manager, scheduler, kubelet or kube-proxy, by name, role or glob'
+      'a store member, apiserver, controller-manager, scheduler, kubelet, kube-proxy or control plane machine, by name, role or glob'
     ]
   ],
   apiserver: [['apiserver', "apiserver, one of several by name, or '*/apiserver' for all"]],
@@ -85,8 +85,9 @@ const parametersByTargetType: Readonly<Record<TargetType, readonly (readonly [na
 }
 
 /** Describes the elements of a fault's `targets`, which are the positional arguments of its command. */
-export function targetParametersOf({ targetType, extraArgument, endsFaults }: FaultKind): readonly TargetParameter[] {
-  const parameters = parametersByTargetType[targetType].map(
+export function targetParametersOf(kind: FaultKind): readonly TargetParameter[] {
+  const { targetType, extraArgument, endsFaults, takesControlPlane } = kind
+  const parameters = parametersByTargetType[takesControlPlane === true ? 'machine' : targetType].map(
     ([name, help], at): TargetParameter => ({
       name,
       help,

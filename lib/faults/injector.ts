@@ -5,6 +5,7 @@
 // A rejected fault has no effect. `heal --all` ends every fault, even one that is still starting, without querying the
 // cluster. A caller that names an owner lists and ends only the faults of that owner.
 
+import { machineOf } from '../runtime/actor/index.js'
 import { awaitAll, awaitResult, type FaultSteps } from './await-results-in-generators.js'
 import { type Fault, faultKindOf, findFaultKind } from './catalogue.js'
 import type { FaultConditions } from './combined-fault-effects.js'
@@ -139,8 +140,8 @@ export class Injector {
   }
 
   /**
-   * The host calls this when a node that is shutting down has terminated its pods. The duration of each `shutdown`
-   * fault counts from this moment.
+   * The host calls this when a machine that is shutting down has terminated its pods or components. The duration of
+   * each `shutdown` fault counts from this moment.
    */
   *powerOff(machine: string): FaultSteps<void> {
     const { parts } = yield* awaitResult(this.#host.topology({ pods: false }))
@@ -151,10 +152,8 @@ export class Injector {
     if (cause === undefined) return
     for (const active of faults) {
       const { hit, fault } = active
-      const [machines, held] = [
-        hit.machines.filter(name => name !== machine),
-        [...hit.held, ...actorsIn([machine], parts)]
-      ]
+      const machines = hit.machines.filter(name => name !== machine)
+      const held = [...hit.held.filter(({ address }) => machineOf(address) !== machine), ...actorsIn([machine], parts)]
       active.hit = { ...hit, machines, held, parts: [...hit.parts, { kind: 'machine', name: machine }] }
       const remainingOf = (other: ActiveFault): AffectedTargets =>
         other === active ? withoutComponents(active.hit, new Set([machine])) : other.hit
@@ -211,10 +210,10 @@ export class Injector {
     const resolved = { id: fault.id ?? '', fault, hit: resolveTargets(kind, { seed: this.#count, ...fault }, topology) }
     const rejection = kind.rejection?.(resolved, topology)
     if (rejection !== undefined) throw new FaultError(rejection)
-    const actions = kind.actions?.(resolved) ?? []
+    const actions = kind.actions?.(resolved, topology) ?? []
     yield* this.#validateActions(actions)
     const staysActive = kind.staysActive?.(resolved) ?? true
-    const names = staysActive ? kind.heldComponents?.(resolved) : undefined
+    const names = staysActive ? kind.heldComponents?.(resolved, topology) : undefined
     const hit = { ...resolved.hit, held: actorsIn(names ?? [], topology.parts) }
     const warnings = [
       ...warningsOf(kind, resolved, topology),

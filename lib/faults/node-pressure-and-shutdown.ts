@@ -1,6 +1,6 @@
 // Notifies kubelets that their node is short of a resource or is shutting down. It is used both on threads and in the
 // simulator. Each message is repeated while it applies, so a kubelet that is paused or restarts still learns when a
-// condition starts and ends.
+// condition starts and ends. A control plane machine has no kubelet, so its supervisor is asked instead.
 
 import type { ShutdownGrace, StarvedResource } from '../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Outcome, type Ref } from '../runtime/actor/index.js'
@@ -16,10 +16,15 @@ interface Kubelet {
   shutDown(request: { readonly graces: readonly ShutdownGrace[] | undefined }): boolean
 }
 
+/** The part of a supervisor's protocol that is used here. */
+interface Supervisor {
+  children(): readonly { readonly address: string; readonly state: string }[]
+}
+
 export interface KubeletConditionsHost extends Pick<FaultHost, 'after'> {
   perform<T>(work: () => Flow<T>): HostResult<T>
   clusterMs(): number
-  /** Called when a node that is shutting down can be powered off. */
+  /** Called when a machine that is shutting down can be powered off. */
   powerOff(machine: string): FaultSteps<void>
 }
 
@@ -60,7 +65,7 @@ export class KubeletConditions {
   applyConditions(conditions: FaultConditions): FaultSteps<void>[] {
     const before = this.#conditions
     this.#conditions = conditions
-    const changed = (field: 'exhausted' | 'shuttingDown'): string[] =>
+    const changed = (field: 'exhausted' | 'shuttingDown' | 'stoppingControlPlane'): string[] =>
       Object.keys({ ...before[field], ...conditions[field] }).filter(
         machine =>
           JSON.stringify(getOwn<unknown>(before[field], machine)) !==
@@ -68,7 +73,8 @@ export class KubeletConditions {
       )
     const messages = [
       ...changed('exhausted').map(machine => this.#exhaustMessage(machine)),
-      ...changed('shuttingDown').map(machine => this.#shutdownMessage(machine))
+      ...changed('shuttingDown').map(machine => this.#shutdownMessage(machine)),
+      ...changed('stoppingControlPlane').map(machine => this.#exitPoll(machine))
     ]
     for (const message of messages) this.#messages.set(message.key, message)
     return messages.map(message => this.#repeat(message))
@@ -98,6 +104,26 @@ export class KubeletConditions {
     return {
       ...message,
       isDone: ended => (ended.ok && ended.value === true) || clusterMs() > deadlineMs,
+      onDone: () => powerOff(machine)
+    }
+  }
+
+  /** The machine powers off when its components have exited, or kills them at the end of their grace period. */
+  #exitPoll(machine: string): RepeatedMessage {
+    const { clusterMs, powerOff } = this.#host
+    const stopping = getOwn(this.#conditions.stoppingControlPlane, machine)
+    const deadlineMs = clusterMs() + (stopping?.seconds ?? 0) * 1000
+    function* send(): Flow<Outcome<boolean>> {
+      const reply = yield* ask(`root/${machine}` as Ref<Supervisor>, notifyMs, 'children')
+      if (!reply.ok) return reply
+      const running = reply.value.filter(({ state }) => state === 'up')
+      return { ok: true, value: !running.some(({ address }) => stopping?.addresses.includes(address)) }
+    }
+    const message = { key: `shutdown ${machine}`, intervalMs: shutdownPollMs, send }
+    if (stopping === undefined) return { ...message, isDone: () => true }
+    return {
+      ...message,
+      isDone: exited => (exited.ok && exited.value === true) || clusterMs() >= deadlineMs,
       onDone: () => powerOff(machine)
     }
   }

@@ -117,11 +117,56 @@ t.test('a stopped kubelet leaves its pods and its Node alone, and stays down for
   t.strictSame([conditionOf(pod, 'Ready'), pod.status.containerStatuses[0].restartCount], ['True', 0])
 })
 
+t.test('a control plane machine that shuts down hands over, drains for its grace period, and boots again', async t => {
+  const cluster = new Cluster({ nodes: 0, stores: 3, apiservers: 3, schedulers: 3 })
+  const leader = storeLeader(cluster)
+  const machine = leader.split('/')[0]
+  const running = () =>
+    ['store', 'apiserver', 'scheduler'].filter(role => cluster.world.isRunning(`${machine}/${role}`))
+  // Each watch goes to the next API server.
+  const watches = [0, 1, 2].map(() => cluster.host.watch(`${inDefault}/configmaps?watch=1`, 600_000, () => {}))
+  cluster.wait(1)
+  t.match(cluster.inject('shutdown', 'store:leader', { forMs: 5_000 }).done, /its components have 10 s to terminate/)
+  cluster.wait(0.5)
+  t.notOk([leader, undefined].includes(storeLeader(cluster)), 'another member leads before an election timeout')
+  cluster.wait(9)
+  t.strictSame(running(), ['apiserver'])
+  cluster.wait(1)
+  t.strictSame([running(), watches.filter(({ done }) => done).length], [[], 1])
+  cluster.wait(4)
+  t.strictSame(running(), [])
+  cluster.until('the machine has booted', () => running().length === 3)
+  t.strictSame(cluster.host.cluster.activeFaults, [])
+})
+
+t.test('a control plane machine powers off as soon as its components have exited', async t => {
+  const cluster = new Cluster({ nodes: 1, stores: 3 })
+  cluster.inject('shutdown', 'control-2', { forMs: 1_000 })
+  cluster.wait(2)
+  t.strictSame(cluster.host.cluster.activeFaults, [])
+  t.strictSame(cluster.inject('shutdown', '*').targets, ['worker-1'], 'a glob that matches nodes hits only those')
+})
+
+t.test('a stopped control plane machine has no deadline, and `resume` ends a shutdown', async t => {
+  const cluster = new Cluster({ nodes: 0, stores: 1 })
+  const isRunning = (role: string) => cluster.world.isRunning(`control-0/${role}`)
+  cluster.inject('shutdown', 'control-0')
+  cluster.wait(1)
+  cluster.inject('resume', 'control-0')
+  cluster.wait(15)
+  t.equal(cluster.send('GET', '/readyz').status, 200)
+  cluster.host.watch(`${inDefault}/configmaps?watch=1`, 600_000, () => {})
+  cluster.wait(1)
+  cluster.inject('stop', 'control-0')
+  cluster.wait(15)
+  t.strictSame(['store', 'controller-manager', 'apiserver'].map(isRunning), [false, false, true])
+})
+
 t.test('stop rejects what has no graceful stop, and names another fault', async t => {
   const cluster = new Cluster({ nodes: 1, stores: 1 })
   t.throws(() => cluster.inject('stop', 'worker-1'), /is a machine.*chaos shutdown worker-1/)
-  t.throws(() => cluster.inject('stop', 'control-0'), /is a machine.*chaos kill control-0/)
   t.throws(() => cluster.inject('stop', 'deployment-controller'), /has no graceful stop.*--stay-down/)
   cluster.inject('pause', 'scheduler')
   t.throws(() => cluster.inject('stop', 'scheduler'), /is paused, so it cannot shut down/)
+  t.throws(() => cluster.inject('stop', 'control-0'), /control-0\/scheduler is paused/)
 })

@@ -1,10 +1,15 @@
-// The `shutdown` fault makes a node terminate its pods in priority order and then power off. `hit.machines` lists the
-// nodes that are still terminating pods. Once a node is off, the injector moves it to `hit.parts` and `hit.held`.
+// The `shutdown` fault makes a node terminate its pods in priority order and then power off. A control plane machine
+// terminates its components instead, which are in `hit.held` from the start.
+//
+// `hit.machines` lists the machines that are still shutting down. Once one is off, the injector moves it to `hit.parts`
+// and `hit.held`.
 
 import type { ShutdownGrace } from '../../kubernetes/kubelet/index.js'
+import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration, getOwn, parseDuration, setOwn } from '../../runtime/std/index.js'
-import { addEffect } from '../down-and-paused-actors.js'
-import type { FaultKind } from '../fault-kind-definition.js'
+import { controlPlaneGraceSeconds, controlPlaneOn } from '../control-plane-machines.js'
+import { addEffect, type PlacedComponent } from '../down-and-paused-actors.js'
+import type { AffectedTargets, FaultKind } from '../fault-kind-definition.js'
 import { formatLines } from '../message-formatting.js'
 import { totalGraceSeconds } from '../node-pressure-and-shutdown.js'
 import { throwExpected } from '../options.js'
@@ -19,8 +24,9 @@ const secondsMax = 86_400
 
 export const shutdown: FaultKind<'shutdown', { readonly graces?: readonly ShutdownGrace[] }> = {
   name: 'shutdown',
-  summary: 'shut a node down gracefully: its pods terminate first, by priority',
+  summary: 'shut a machine down gracefully: its pods or control plane components terminate first',
   targetType: 'node',
+  takesControlPlane: true,
   options: {
     graces: {
       type: 'other',
@@ -33,20 +39,35 @@ export const shutdown: FaultKind<'shutdown', { readonly graces?: readonly Shutdo
     }
   },
   endsAfterMs: () => undefined, // The injector starts a separate timer for each machine once it is powered off.
-  heldComponents: () => [],
-  addConditions({ parts, shuttingDown }, { fault: { graces = gracesDefault }, hit }) {
+  heldComponents: ({ hit }, topology) => hit.machines.flatMap(machine => controlPlaneOn(machine, topology)),
+  addConditions({ parts, shuttingDown, stoppingControlPlane }, { fault: { graces = gracesDefault }, hit }) {
     addEffect(parts, hit.held, 'isDown')
-    for (const machine of hit.machines) setOwn(shuttingDown, machine, getOwn(shuttingDown, machine) ?? graces)
+    for (const machine of hit.machines) {
+      const exiting = heldOn(machine, hit)
+      addEffect(parts, exiting, 'exitsByItself')
+      const stopping = { seconds: controlPlaneGraceSeconds(graces), addresses: exiting.map(({ address }) => address) }
+      if (exiting.length === 0) setOwn(shuttingDown, machine, getOwn(shuttingDown, machine) ?? graces)
+      else setOwn(stoppingControlPlane, machine, getOwn(stoppingControlPlane, machine) ?? stopping)
+    }
   },
+  actions: ({ hit }, topology) =>
+    hit.machines.flatMap(machine => controlPlaneOn(machine, topology)).map(target => ({ act: 'stop', target })),
   resultMessage({ fault: { graces = gracesDefault, forMs }, hit }) {
     const lines = hit.machines.map(machine => {
       const downtime = forMs === undefined ? `until \`kabuki chaos resume ${machine}\`` : `for ${formatDuration(forMs)}`
-      return `shutting down ${machine}: its pods have ${totalGraceSeconds(graces)} s to terminate, then it stays down ${downtime}`
+      const isNode = heldOn(machine, hit).length === 0
+      const grace = isNode
+        ? `pods have ${totalGraceSeconds(graces)}`
+        : `components have ${controlPlaneGraceSeconds(graces)}`
+      return `shutting down ${machine}: its ${grace} s to terminate, then it stays down ${downtime}`
     })
     return formatLines(lines)
   },
   sentence: ({ targets: [machine] }) => `You shut ${machine} down`
 }
+
+const heldOn = (machine: string, { held }: AffectedTargets): PlacedComponent[] =>
+  held.filter(({ address }) => machineOf(address) === machine)
 
 /** Accepts text such as `0=20s,2000000000=10s`, or an already parsed list. */
 function readGraces(value: unknown): readonly ShutdownGrace[] {

@@ -2,6 +2,7 @@
 
 import { allOthers, machineOf } from '../../runtime/actor/index.js'
 import { integerBelow, seededRandom } from '../../runtime/std/index.js'
+import { controlPlaneOn } from '../control-plane-machines.js'
 import { type FaultBase, FaultError } from '../fault.js'
 import { type AffectedTargets, type FaultKind, noTargets } from '../fault-kind-definition.js'
 import { formatNames } from '../message-formatting.js'
@@ -21,7 +22,7 @@ type TargetedFault = FaultBase & {
 }
 type TargetingRules = Pick<
   FaultKind,
-  'targetType' | 'endsFaults' | 'supportsExternalNodes' | 'staysActive' | 'needsRunningComponent'
+  'targetType' | 'endsFaults' | 'supportsExternalNodes' | 'takesControlPlane' | 'staysActive' | 'needsRunningComponent'
 >
 
 export const topologyQueryFor = ({ targets }: FaultBase): TopologyQuery => ({
@@ -111,17 +112,19 @@ function resolveMachines(kind: TargetingRules, fault: TargetedFault, index: numb
     machinesOnly: true
   })
   const machinesByName = new Map(topology.machines.map(machine => [machine.name, machine]))
+  const found = [...new Set(parts.map(({ name }) => machineOf(name)))]
+  const isGlobOfNodes = names.every(isGlob) && found.some(name => machinesByName.get(name)?.isNode === true)
+  const takesControlPlane = kind.takesControlPlane === true && !isGlobOfNodes
   const rejectionOf = (name: string): string | undefined => {
     const machine = machinesByName.get(name)
     if (machine === undefined)
       return `${fault.targets[index]} is not on a machine that can fail: name one of ${formatNames([...machinesByName.keys()])}`
     if (machine.isGone === true && isPicked)
       return `${name} was terminated: \`kabuki chaos resume ${name}\` starts a new instance`
-    return targetType === 'node' && !machine.isNode
-      ? `${name} is not a node: \`kubectl get nodes\` lists them`
-      : undefined
+    if (targetType !== 'node' || machine.isNode) return undefined
+    if (takesControlPlane && controlPlaneOn(name, topology).length > 0) return undefined
+    return `${name} is not a node${takesControlPlane ? ' or a control plane machine' : ''}: \`kubectl get nodes\` lists the nodes`
   }
-  const found = [...new Set(parts.map(({ name }) => machineOf(name)))]
   const eligible = found.filter(name => rejectionOf(name) === undefined)
   // A glob skips the machines that the fault cannot target.
   const rejection =

@@ -107,6 +107,11 @@ export const stoppable: TargetCases = {
   'the leader': neededMembers['the leader']
 }
 
+/** These machines run only a store member. */
+export const controlMachines: TargetCases = {
+  'a control plane machine': neededMembers['a machine of the store']
+}
+
 const probe = { httpGet: { port: 80 }, periodSeconds: 1, failureThreshold: 1, timeoutSeconds: 10 }
 const container = { name: 'c', image: 'nginx', readinessProbe: probe, livenessProbe: { ...probe, failureThreshold: 3 } }
 

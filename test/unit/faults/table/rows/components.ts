@@ -3,7 +3,16 @@
 import type { ClusterUnderTest } from '../cluster-under-test.js'
 import { isWorking } from '../health-checks.js'
 import type { FaultRow } from '../row-runner.js'
-import { components, dns, namedNodes, neededMembers, nodes, stoppable, unstarted } from '../target-cases.js'
+import {
+  components,
+  controlMachines,
+  dns,
+  namedNodes,
+  neededMembers,
+  nodes,
+  stoppable,
+  unstarted
+} from '../target-cases.js'
 
 const addressOf = (victim: string): string =>
   victim.startsWith('worker-')
@@ -54,5 +63,6 @@ export const componentRows: readonly FaultRow[] = [
 ]
 
 export const stopRows: readonly FaultRow[] = [
-  { fault: { action: 'stop' }, targetCases: [stoppable], isHealthy: isWorking }
+  { fault: { action: 'stop' }, targetCases: [stoppable, controlMachines], isHealthy: isWorking },
+  { fault: { action: 'shutdown' }, targetCases: [controlMachines], isHealthy: isWorking }
 ]
