@@ -111,7 +111,8 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, MemberTime
       if (member !== undefined) return { term: member.raft.term, lastIndex: member.raft.lastIndex }
       return hasLostData ? { term: null } : recovering()
     },
-    transferLeadership: (ctx, { member }, { to }) => member?.elections.transferLeadership(ctx, to) ?? recovering(),
+    transferLeadership: (ctx, { member }, { to, operation }) =>
+      member?.elections.transferLeadership(ctx, to, operation) ?? recovering(),
     sigterm: (ctx, { member }) => void ctx.run(shutDown(ctx, member)),
 
     // Snapshots

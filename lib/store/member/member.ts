@@ -91,6 +91,9 @@ export function createMember(
     work
   })
 
+  const elections = new Elections({ config, raft, ticker })
+  const history = elections.history.members
+
   return {
     raft,
     stateMachine,
@@ -110,12 +113,12 @@ export function createMember(
     snapshotter,
     snapshotReceiver,
     raftLoop: new RaftLoop({ raft, proposals, configChanges, reads, outbox, log, applier, backend }),
-    elections: new Elections({ config, raft, ticker }),
+    elections,
     firstElection: new FirstElection({ config, raft, ticker }),
     keyValues: new KeyValueService({ work, config, raft, stateMachine, access, reads, writes, reserve }),
     leases: new LeaseService({ raft, stateMachine, access, reads, writes, lessor }),
     auth: new AuthService({ stateMachine, access, reads, writes }),
-    membership: new MembershipService({ raft, stateMachine, reads, configChanges, snapshotter }),
+    membership: new MembershipService({ raft, stateMachine, reads, configChanges, snapshotter, history }),
     placement: new Placement({ config, raft }),
     removal: new Removal({ config, raft, log, reserve, outbox }),
     snapshotSender: new SnapshotSender({ stateMachine, reads, snapshotter }),

@@ -30,7 +30,7 @@ export interface StoreMemberProtocol extends CpuProtocol, StoreProtocol {
    */
   currentTerm(): { readonly term: number | null; readonly lastIndex?: number }
   /** Only the leader accepts this request. It responds once the other member leads. */
-  transferLeadership(request: { readonly to: string } & WithStoreCaller): object
+  transferLeadership(request: { readonly to: string } & OfOperation & WithStoreCaller): object
   /** The supervisor sends this to stop the member gracefully. A leader hands over its leadership before it exits. */
   sigterm(): void
 
@@ -72,14 +72,16 @@ export interface StoreMemberProtocol extends CpuProtocol, StoreProtocol {
 
   /** Lists all members as the leader sees them. The read is linearizable. */
   members(request?: WithStoreCaller): StoreMembers
-  addMember(member: { readonly address: string; readonly isLearner: boolean } & WithStoreCaller): StoreMembers
-  removeMember(member: { readonly address: string } & WithStoreCaller): StoreMembers
-  promoteMember(member: { readonly address: string } & WithStoreCaller): StoreMembers
+  addMember(
+    member: { readonly address: string; readonly isLearner: boolean } & OfOperation & WithStoreCaller
+  ): StoreMembers
+  removeMember(member: { readonly address: string } & OfOperation & WithStoreCaller): StoreMembers
+  promoteMember(member: { readonly address: string } & OfOperation & WithStoreCaller): StoreMembers
   /**
    * Takes the next step in adding and removing several members at once, or reports what it waits for. The client
    * repeats the request until the step is `replaced`. Repeating it is always safe.
    */
-  replaceMembers(replacement: Replacement & WithStoreCaller): StoreReplacement
+  replaceMembers(replacement: Replacement & OfOperation & WithStoreCaller): StoreReplacement
   /**
    * Reports that the given committed entry, or an earlier one, removed the receiver. The receiver informs its peers and
    * stops.
@@ -148,11 +150,19 @@ export interface SnapshotChunk {
   readonly bytes: Uint8Array
 }
 
+export interface OfOperation {
+  /** The ID under which the cluster's history has the request, if it has it. */
+  readonly operation?: string | undefined
+}
+
 export type MembershipRequest =
   | { readonly request: 'members'; readonly body: undefined }
-  | { readonly request: 'addMember'; readonly body: { readonly address: string; readonly isLearner: boolean } }
-  | { readonly request: 'removeMember' | 'promoteMember'; readonly body: { readonly address: string } }
-  | { readonly request: 'replaceMembers'; readonly body: Replacement }
+  | {
+      readonly request: 'addMember'
+      readonly body: { readonly address: string; readonly isLearner: boolean } & OfOperation
+    }
+  | { readonly request: 'removeMember' | 'promoteMember'; readonly body: { readonly address: string } & OfOperation }
+  | { readonly request: 'replaceMembers'; readonly body: Replacement & OfOperation }
 
 export interface StoreMember {
   readonly address: string

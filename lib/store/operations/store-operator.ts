@@ -74,21 +74,22 @@ export class StoreOperator {
   *#change(change: MemberChange): Flow<StoreOperationResult> {
     const summary = summarizeChange(change)
     const id = this.history.begin(summary)
-    const outcome = yield* this.#request(change)
+    const outcome = yield* this.#request(change, id)
     if (!outcome.ok) this.history.fail(id, summary, outcome.error.detail)
     return toResult(outcome)
   }
 
-  *#request({ action, address, isLearner = false }: MemberChange): Flow<Outcome<StoreMembers>> {
+  *#request({ action, address, isLearner = false }: MemberChange, operation: string): Flow<Outcome<StoreMembers>> {
+    const member = { address, operation }
     switch (action) {
       case 'add':
-        return yield* this.#askForMembers((to, timeoutMs) => ask(to, timeoutMs, 'addMember', { address, isLearner }))
+        return yield* this.#askForMembers((to, timeoutMs) => ask(to, timeoutMs, 'addMember', { ...member, isLearner }))
       case 'promote':
-        return yield* this.#askForMembers((to, timeoutMs) => ask(to, timeoutMs, 'promoteMember', { address }))
+        return yield* this.#askForMembers((to, timeoutMs) => ask(to, timeoutMs, 'promoteMember', member))
       case 'remove':
-        return yield* this.#askForMembers((to, timeoutMs) => ask(to, timeoutMs, 'removeMember', { address }))
+        return yield* this.#askForMembers((to, timeoutMs) => ask(to, timeoutMs, 'removeMember', member))
       case 'move-leader': {
-        const moved = yield* this.#askLeader((to, ms) => ask(to, ms, 'transferLeadership', { to: address }))
+        const moved = yield* this.#askLeader((to, ms) => ask(to, ms, 'transferLeadership', { to: address, operation }))
         if (!moved.ok) return moved
         return yield* this.#askForMembers((_, timeoutMs) => ask(address as MemberRef, timeoutMs, 'members'))
       }
@@ -108,10 +109,11 @@ export class StoreOperator {
   *#advanceReplacement(replacement: Replacement, earlierId: string | undefined): Flow<StoreOperationResult> {
     const summary = summarizeReplacement(replacement)
     const id = earlierId ?? this.history.begin(summary)
+    const request = { ...replacement, operation: id }
     const advice = adviceToResume(replacement)
     const deadlineMs = this.#store.nowMs() + replacementRetry.forMs
     for (; ; yield* sleep('monotonic', replacementRetry.everyMs)) {
-      const outcome = yield* this.#askOnce((to, ms) => ask(to, ms, 'replaceMembers', replacement), requestTimeoutMs)
+      const outcome = yield* this.#askOnce((to, ms) => ask(to, ms, 'replaceMembers', request), requestTimeoutMs)
       if (outcome.ok) {
         const { members, removed, step } = outcome.value
         this.#store.onRemoved?.(removed)

@@ -4,6 +4,7 @@ import type { CacheLookup, ComponentState, PresentLookup } from './components.js
 import { affectsMachine, disturbsLink, type Fault, type FaultSpan, stops } from './fault-spans.js'
 import type { History, Write } from './history.js'
 import { actorOf, describeActor, isController, machineOf, parseObjectName } from './names.js'
+import { withoutRemovedMembers } from './store-members.js'
 
 export interface ClusterView {
   readonly history: History
@@ -30,7 +31,8 @@ const faultsOf = (spans: readonly FaultSpan[]): Fault[] => spans.map(({ fault })
 export function findObstacle(view: ClusterView, component: string, write: Write | undefined): Obstacle | undefined {
   if (component.includes('/')) return obstacleOfActor(view, component, write)
   const elected = isController(component) ? 'controller-manager' : component
-  const replicas = view.components.filter(({ actor }) => actor === elected)
+  const candidates = view.components.filter(({ actor }) => actor === elected)
+  const replicas = withoutRemovedMembers(view.history, candidates)
   if (elected === 'apiserver')
     return replicas.some(({ state }) => state === 'running') ? undefined : noReplica(view, elected, replicas)
   // A paused leader still believes that it leads after another one has taken over.

@@ -7,6 +7,7 @@ import { changesToExplain, importantChanges } from './importance.js'
 import { leaderSubjects, leadershipChangesOf } from './leaders.js'
 import { actorOfRecord, type Found } from './lookup.js'
 import { actorOf, isController, machineOf, nodeNamed } from './names.js'
+import { memberChangesOf, removedMembersOf, withoutRemovedMembers } from './store-members.js'
 import { findWaiting, type Waiting } from './waiting.js'
 
 type ChainRecord = Found['record']
@@ -36,19 +37,35 @@ export function stopsAndElectionsOf(history: History, name: string): ChainRecord
   return [...new Set(faults), ...elections.filter(change => actorOfRecord(change) === candidate)].sort(byPosition)
 }
 
+const isOrRuns = (name: string, address: string): boolean => address === name || machineOf(address) === name
+
+/** Returns the decisions that added a member to the store or removed it, oldest first. */
+function membershipChangesOf(history: History, name: string): ChainRecord[] {
+  const changes = memberChangesOf(history).filter(({ address }) => isOrRuns(name, address))
+  return changes.map(({ record }) => record)
+}
+
 /** For a machine that is a node, this includes the last change of its Node. */
 export function lastChangesOfComponent(history: History, name: string): ChainRecord[] {
   const changes = stopsAndElectionsOf(history, name)
   const lastStop = changes.findLast(({ entry }) => entry.type === 'fault')
-  const last = [lastStop, changes.at(-1)].flatMap(change => change ?? [])
+  const last = [lastStop, changes.at(-1), membershipChangesOf(history, name).at(-1)].flatMap(change => change ?? [])
   return [...changesToExplain(history, nodeNamed(name)), ...new Set(last)].sort(byPosition)
 }
 
 export const allChangesOfComponent = (history: History, name: string): ChainRecord[] =>
-  [...importantChanges(history, nodeNamed(name)), ...stopsAndElectionsOf(history, name)].sort(byPosition)
+  [
+    ...importantChanges(history, nodeNamed(name)),
+    ...stopsAndElectionsOf(history, name),
+    ...membershipChangesOf(history, name)
+  ].sort(byPosition)
 
 export function waitingOfComponent(view: ClusterView, name: string): Waiting[] {
-  const { history, components } = view
+  const { history } = view
+  const components = withoutRemovedMembers(history, view.components)
+  const removed = removedMembersOf(history).find(address => isOrRuns(name, address))
+  if (removed !== undefined && !components.some(({ address }) => isOrRuns(name, address)))
+    return [{ object: name, text: `${removed} was removed from the store, and does not start again.`, faults: [] }]
   const isNode = history.lastWriteOf(nodeNamed(name)) !== undefined
   const ofNode = isNode ? findWaiting(view, nodeNamed(name)) : []
   const stopping = history.faults.active.filter(span => isMachine(name) && stops(span, name))

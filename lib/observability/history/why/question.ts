@@ -7,6 +7,7 @@ import { type ExplainOptions, type Explanation, explain, explainComponent } from
 import type { History } from './history.js'
 import { changesToExplain } from './importance.js'
 import { describeObject } from './names.js'
+import { withEarlierMembers } from './store-members.js'
 import { findSubject } from './subject.js'
 import { findTargets, selectsByLabel } from './targets.js'
 import { formatExplanation, formatTimeOfDay } from './text.js'
@@ -74,7 +75,7 @@ export function answerAtMoment<Answer>(
       `${question.at} is outside the record, which runs from ${formatTime(sinceMs)} to ${formatTime(nowMs)}`
     )
   const earlier = history.until(atMs)
-  const components = componentsAtEnd(earlier, options.components)
+  const components = componentsAtEnd(earlier, withEarlierMembers(history, earlier, options.components))
   const result = answer(earlier, question, { components, nowMs: Math.min(atMs, nowMs), matches })
   return result.ok ? result : failure(`at ${formatTimeOfDay(atMs)}, ${result.error}`)
 }
@@ -91,8 +92,10 @@ function answerAtEnd(history: History, question: Question, options: QuestionOpti
   const match = findMatch(history, question, options)
   if (!match.ok) {
     const id = question.target.trim()
-    const isFault = history.faults.started.some(({ entry }) => entry.id === id)
-    return isFault ? failure(`${id} is a fault: \`kabuki why --effects ${id}\` shows what followed from it`) : match
+    const fault = history.faults.started.find(({ entry }) => entry.id === id)
+    if (fault === undefined) return match
+    const noun = fault.entry.isOperation === true ? 'an operation' : 'a fault'
+    return failure(`${id} is ${noun}: \`kabuki why --effects ${id}\` shows what followed from it`)
   }
   const explanation = (match.isObject ? explain : explainComponent)(history, match.name, { ...options, all })
   const notes = question.at !== undefined && !isObject(match.name) ? [...match.notes, earlierStateLimit] : match.notes

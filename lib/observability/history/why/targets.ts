@@ -6,6 +6,7 @@ import { matchesGlob } from '../../../runtime/std/index.js'
 import type { ComponentState } from './components.js'
 import type { History } from './history.js'
 import { actorOf, isController, machineOf } from './names.js'
+import { removedMembersOf, withoutRemovedMembers } from './store-members.js'
 
 export interface TargetSource {
   readonly history: History
@@ -46,13 +47,15 @@ function findComponents({ history, components }: TargetSource, name: string): re
   if (selectsByLabel(name)) return targetsOfLastFault(history, name)
   const stopped = history.faults.all.filter(({ effect }) => effect === 'down' || effect === 'paused')
   const faulted = stopped.flatMap(({ targets }) => [...targets]).filter(target => tryParseTarget(target)?.of !== 'pods')
-  const known = [...components.map(({ address }) => address), ...faulted]
+  const known = [...components.map(({ address }) => address), ...faulted, ...removedMembersOf(history)]
   const machines = known.map(machineOf).filter(machine => machine !== 'root' && matchesGlob(name, machine))
   if (machines.length > 0) return machines
   const [role = '', qualifier] = splitRole(name)
   const roles = [role, role.replace(/^kube-/, '')]
   if (qualifier === 'follower')
-    return components.filter(({ actor, isLeader }) => roles.includes(actor) && !isLeader).map(({ address }) => address)
+    return withoutRemovedMembers(history, components)
+      .filter(({ actor, isLeader }) => roles.includes(actor) && !isLeader)
+      .map(({ address }) => address)
   const found = known.filter(
     address => matchesGlob(name, address) || (qualifier === undefined && roles.includes(actorOf(address)))
   )

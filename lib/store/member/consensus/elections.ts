@@ -7,6 +7,7 @@ import { requestTimeoutMsOf } from '../../storage/index.js'
 import { electionTimeoutMsOf, type MemberConfig } from '../config.js'
 import type { ContextFor, MemberContext, ReadonlyContext, ResultFor } from '../context.js'
 import { LeadershipHistory, recordHandOver } from './leadership-history.js'
+import { causesOfOperation } from './membership-history.js'
 import type { RaftView } from './read-only-raft-interface.js'
 import type { Ticker } from './ticker.js'
 
@@ -38,7 +39,11 @@ export class Elections {
     this.#deps.raft.campaign()
   }
 
-  transferLeadership(ctx: ContextFor<'transferLeadership'>, to: string): ResultFor<'transferLeadership'> {
+  transferLeadership(
+    ctx: ContextFor<'transferLeadership'>,
+    to: string,
+    operation?: string
+  ): ResultFor<'transferLeadership'> {
     const { raft, ticker } = this.#deps
     if (!raft.isLeader) return reject('no leader', 'etcdserver: not leader')
     if (to === ctx.self) return {}
@@ -51,7 +56,8 @@ export class Elections {
       reason: 'it was stopping',
       causes: [{ type: 'exit', address: ctx.self, withinMs: this.#handOverTimeoutMs }]
     } as const
-    recordHandOver(ctx, to, ctx.from === ctx.self ? stopping : { reason: 'a client had asked for that', causes: [] })
+    const requested = { reason: 'a client had asked for that', causes: causesOfOperation(operation) }
+    recordHandOver(ctx, to, ctx.from === ctx.self ? stopping : requested)
     this.#transfer = { to, term: raft.term, reply: ctx.defer() }
     return this.#transfer.reply
   }

@@ -26,7 +26,7 @@ export function recordHandOver(ctx: MemberContext, to: string, why: Attribution)
 
 export class LeadershipHistory {
   readonly #raft: RaftView
-  readonly #members: MembershipHistory
+  readonly members: MembershipHistory
   readonly #hasPreVote: boolean
   readonly #detectionMs: number
   /** The last leader that this member knew. */
@@ -40,7 +40,7 @@ export class LeadershipHistory {
 
   constructor(raft: RaftView, config: MemberConfig) {
     this.#raft = raft
-    this.#members = new MembershipHistory(raft.membership)
+    this.members = new MembershipHistory(raft.membership)
     this.#hasPreVote = hasPreVote(config)
     this.#detectionMs = Math.max(detectionMsMin, 4 * electionTimeoutMsOf(config))
   }
@@ -66,7 +66,7 @@ export class LeadershipHistory {
   observe(ctx: MemberContext): void {
     const { leader, term } = this.#raft
     const known = this.#known
-    this.#members.observe(ctx, this.#raft.membership, known?.leader === ctx.self && this.#loss === undefined)
+    this.members.observe(ctx, this.#raft.membership, known?.leader === ctx.self && this.#loss === undefined)
     if (this.#loss === undefined) this.#lossPrompt = this.#prompt
     this.#prompt = undefined
     if (leader === known?.leader && term === known.term) {
@@ -90,7 +90,7 @@ export class LeadershipHistory {
     else if (!isVoter)
       ctx.recordDecision(resignations, 'stepped down', {
         reason: 'it was no longer a voter',
-        causes: this.#members.lastChange
+        causes: this.members.lastChange
       })
   }
 
@@ -112,10 +112,7 @@ export class LeadershipHistory {
     const tally = `${count} of ${voters.length} voters${voters.includes(ctx.self) ? ', counting itself' : ''}`
     return {
       reason: `it had not heard from a majority for an election timeout, but only from ${tally}`,
-      causes: [
-        { type: 'request', servers: [ctx.self], forMs: this.#detectionMs },
-        ...this.#members.causesOf(lostQuorum)
-      ]
+      causes: [{ type: 'request', servers: [ctx.self], forMs: this.#detectionMs }, ...this.members.causesOf(lostQuorum)]
     }
   }
 

@@ -5,9 +5,10 @@ import { ask, type DeferredReply, reject } from '../../../runtime/actor/index.js
 import { type ChangeKind, isMember, membersOf } from '../../raft/index.js'
 import { forwardToLeader } from '../consensus/forwarding.js'
 import type { LinearizableReads } from '../consensus/linearizable-reads.js'
+import type { MembershipHistory } from '../consensus/membership-history.js'
 import type { RaftView } from '../consensus/read-only-raft-interface.js'
 import type { ContextFor, HandlerResult, RequestContext, ResultFor } from '../context.js'
-import type { MembershipRequest, StoreMember, StoreMembers, StoreReplacement } from '../protocol.js'
+import type { MembershipRequest, OfOperation, StoreMember, StoreMembers, StoreReplacement } from '../protocol.js'
 import { noLeaderKnown, notLeader } from '../rejections.js'
 import type { Snapshotter } from '../snapshots/snapshotter.js'
 import type { StateMachineView } from '../state-machine.js'
@@ -22,6 +23,7 @@ interface Dependencies {
   readonly reads: Pick<LinearizableReads, 'confirm'>
   readonly configChanges: Pick<ConfigChanges, 'propose'>
   readonly snapshotter: Pick<Snapshotter, 'bringUpToDate'>
+  readonly history: Pick<MembershipHistory, 'attributeChange'>
 }
 
 export class MembershipService {
@@ -42,10 +44,14 @@ export class MembershipService {
   }
 
   handleAsLeader(ctx: RequestContext<StoreMembers>, { request, body }: MembershipRequest): HandlerResult<StoreMembers> {
-    const { raft, reads, configChanges } = this.#deps
+    const { raft, reads, configChanges, history } = this.#deps
     if (!raft.isLeader) return notLeader()
     const respond = (reply: DeferredReply<StoreMembers>): void => ctx.reply(reply, this.#list(ctx.self))
-    const propose = (kind: ChangeKind, member: string) => configChanges.propose(ctx, { kind, member }, respond)
+    const propose = (kind: ChangeKind, member: string) =>
+      configChanges.propose(ctx, { kind, member }, reply => {
+        history.attributeChange(body?.operation)
+        respond(reply)
+      })
     switch (request) {
       case 'members':
         return reads.confirm(ctx, respond)
@@ -77,8 +83,8 @@ export class MembershipService {
     })
   }
 
-  #replace(ctx: RequestContext<StoreMembers>, replacement: Replacement): HandlerResult<StoreMembers> {
-    const { raft, configChanges } = this.#deps
+  #replace(ctx: RequestContext<StoreMembers>, replacement: Replacement & OfOperation): HandlerResult<StoreMembers> {
+    const { raft, configChanges, history } = this.#deps
     const plan = planReplacement(replacement, leaderViewOf(ctx.self, raft))
     if (!('step' in plan)) return plan
     const progress = (): StoreReplacement => ({
@@ -86,9 +92,11 @@ export class MembershipService {
       step: plan.step,
       learning: listLearnerProgress(replacement, leaderViewOf(ctx.self, raft))
     })
-    return plan.change === undefined
-      ? progress()
-      : configChanges.propose(ctx, plan.change, reply => ctx.reply(reply, progress()))
+    if (plan.change === undefined) return progress()
+    return configChanges.propose(ctx, plan.change, reply => {
+      history.attributeChange(replacement.operation)
+      ctx.reply(reply, progress())
+    })
   }
 
   #list(self: string): StoreMembers {

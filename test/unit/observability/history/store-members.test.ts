@@ -20,6 +20,14 @@ t.test('only the leader records a change of the voters, with the new majority', 
   t.strictSame(change('ab', 'ab').actions, [])
 })
 
+t.test('a voter that rejoins as a learner is not recorded as removed', async t => {
+  const history = new MembershipHistory(membershipOf('abc'))
+  const actions: string[] = []
+  const after = { ...membershipOf('ab'), learners: ['c'] }
+  history.observe({ recordDecision: (_, action) => String(actions.push(action)) }, after, true)
+  t.strictSame(actions, ['demoted c to the learners, so the majority became 2 of 2'])
+})
+
 t.test('a change is a cause only if the old voters would still have had a majority', async t => {
   t.ok(change('a', 'ab').isBlamed('a'))
   t.ok(change('abc', 'abcd').isBlamed('ab'))
