@@ -1,6 +1,7 @@
 // Finds what has happened to a machine or an actor, and what keeps it from working now.
 
 import { type ClusterView, findObstacle } from './availability.js'
+import type { ComponentState } from './components.js'
 import { type FaultSpan, stops } from './fault-spans.js'
 import type { History } from './history.js'
 import { changesToExplain, importantChanges } from './importance.js'
@@ -60,6 +61,11 @@ export const allChangesOfComponent = (history: History, name: string): ChainReco
     ...membershipChangesOf(history, name)
   ].sort(byPosition)
 
+const isGracefulStop = ({ fault }: FaultSpan): boolean => ['stop', 'shutdown'].includes(fault.entry.action)
+
+/** The other components exit almost at once. */
+const mayDrain = ({ actor, state }: ComponentState): boolean => actor === 'apiserver' && state === 'running'
+
 export function waitingOfComponent(view: ClusterView, name: string): Waiting[] {
   const { history } = view
   const components = withoutRemovedMembers(history, view.components)
@@ -68,6 +74,9 @@ export function waitingOfComponent(view: ClusterView, name: string): Waiting[] {
     return [{ object: name, text: `${removed} was removed from the store, and does not start again.`, faults: [] }]
   const isNode = history.lastWriteOf(nodeNamed(name)) !== undefined
   const ofNode = isNode ? findWaiting(view, nodeNamed(name)) : []
+  const signals = history.faults.active.filter(span => isGracefulStop(span) && stops(span, name))
+  if (signals.length > 0 && components.some(component => isOrRuns(name, component.address) && mayDrain(component)))
+    return [{ object: name, text: `${name} is shutting down.`, faults: signals.map(({ fault }) => fault) }]
   const stopping = history.faults.active.filter(span => isMachine(name) && stops(span, name))
   if (stopping.length > 0) {
     const state = stopping.some(({ effect }) => effect === 'down') ? 'down' : 'paused'

@@ -1,6 +1,7 @@
 // Tests what `kabuki why` says after a change of the store's members, and after a control plane machine has stopped.
 
 import t from 'tap'
+import { tellAction, tellFault } from '../../../../lib/observability/history/story/action-sentences.js'
 import { ExplainedCluster } from './explained-cluster.js'
 
 function operate(cluster: ExplainedCluster, operation) {
@@ -43,11 +44,26 @@ t.test('a replaced member is not down, and its successor leads back to the reque
   t.strictSame(cluster.why('store').faults, ['store-move-leader-6'])
 })
 
-t.test('a request that failed explains nothing', async t => {
+t.test('a request that failed explains nothing, and the story says that it failed', async t => {
   const cluster = new ExplainedCluster({ nodes: 0, stores: 1 })
   t.equal(operate(cluster, { action: 'remove', address: 'control-0/store' }).ok, false)
   const answer = cluster.why('control-0/store')
   t.strictSame([answer.faults, waitsOf(answer)], [[], ['control-0/store is running.']])
+  const [began, , failed] = cluster.records.filter(({ entry }) => entry.id === 'store-remove-1')
+  const request = tellFault(began, undefined)
+  t.equal(request.tone, 'plain')
+  t.hasStrict(tellAction(failed), { text: `${request.text}, but that fails`, merge: { key: request.merge.key } })
+})
+
+t.test('an API server that still serves its watches is shutting down, and then down', async t => {
+  const cluster = new ExplainedCluster({ nodes: 0, stores: 1 })
+  cluster.host.watch('/api/v1/configmaps?watch=1', 600_000, () => {})
+  cluster.wait(1)
+  cluster.inject('shutdown', 'control-0')
+  cluster.wait(5)
+  t.strictSame(waitsOf(cluster.why('control-0/apiserver')), ['control-0/apiserver is shutting down.'])
+  cluster.wait(6)
+  t.strictSame(waitsOf(cluster.why('control-0')), ['control-0 is down.'])
 })
 
 for (const action of ['stop', 'shutdown'])
@@ -60,7 +76,8 @@ for (const action of ['stop', 'shutdown'])
       cluster.wait(22)
       t.strictSame(cluster.why(role).faults, [id], role)
       t.strictSame(cluster.why(address).faults, [id], address)
-      t.strictSame(waitsOf(cluster.why(machine)), [`${machine} is down.`])
+      const state = cluster.world.isRunning(`${machine}/apiserver`) ? 'shutting down' : 'down'
+      t.strictSame(waitsOf(cluster.why(machine)), [`${machine} is ${state}.`])
       cluster.inject('resume', machine)
       cluster.wait(10)
     }
