@@ -13,6 +13,7 @@ import {
   seriesMax,
   stepsMax
 } from '../../lib/tools/chaos/experiment/experiment.js'
+import { electedRoles } from '../../lib/tools/chaos/experiment/leader-changes.js'
 import { tolerableAnomalies } from '../../lib/tools/chaos/experiment/workload/checks/anomalies.js'
 import { clientsMax } from '../../lib/tools/chaos/experiment/workload/workload-parser.js'
 import { percentiles, serviceEntries } from '../../lib/tools/chaos/probe/index.js'
@@ -73,14 +74,19 @@ const stepKinds = [
     jitter: described('Adds up to this much to a duration, as the seed chooses.', ref('duration'))
   },
   {
-    count: described('Counts objects, their writes, failed calls or the requests of a flood. It needs `measure`.', {
-      anyOf: [
-        ref('condition'),
-        object({ writes: conditionFields.get, namespace, selector: conditionFields.selector }, ['writes']),
-        object({ failedCalls: text('The name of a probe.') }, ['failedCalls']),
-        object({ flood: text('The id of a flood.'), of: { enum: floodCounts } }, ['flood', 'of'])
-      ]
-    })
+    count: described(
+      'Counts objects, writes, failed calls, new leaders or the requests of a flood, or reports an outage. It needs `measure`.',
+      {
+        anyOf: [
+          ref('condition'),
+          object({ writes: conditionFields.get, namespace, selector: conditionFields.selector }, ['writes']),
+          object({ failedCalls: text('The name of a probe.') }, ['failedCalls']),
+          object({ longestOutage: text('The name of a probe.') }, ['longestOutage']),
+          object({ leaderChanges: { enum: electedRoles } }, ['leaderChanges']),
+          object({ flood: text('The id of a flood.'), of: { enum: floodCounts } }, ['flood', 'of'])
+        ]
+      }
+    )
   },
   { expect: described('Requires a condition to hold now.', ref('condition')), for: ref('duration') },
   { clock: described("Advances the cluster's clock.", ref('duration')) },

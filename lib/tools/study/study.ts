@@ -67,7 +67,11 @@ interface VariedField {
 const fieldsMax = 4
 const variantsMax = 100
 
-export const formatAssigned = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value))
+/** A group of steps is too long for a table, so it is shown by its name if it has one. */
+export function formatAssigned(value: unknown): string {
+  if (isMap(value) && (value.steps ?? value.together) !== undefined && typeof value.name === 'string') return value.name
+  return typeof value === 'string' ? value : JSON.stringify(value)
+}
 
 export const firstSeedOf = ({ experiment }: Variant): number => experiment.seed ?? seedDefault
 
@@ -112,7 +116,8 @@ function readVary(source: StudySource): [string, readonly unknown[]][] {
   if (!isMap(vary)) throw varyError(source, '', 'must map fields to their values, such as { cluster.stores: [3, 5] }')
   const fields = Object.entries(vary).map(([path, values]): [string, unknown[]] => {
     if (!Array.isArray(values) || values.length === 0) throw varyError(source, path, 'must be a list of values')
-    if (new Set(values.map(formatAssigned)).size < values.length) throw varyError(source, path, 'repeats a value')
+    if (new Set(values.map(formatAssigned)).size < values.length)
+      throw varyError(source, path, 'repeats a value, or the name of a group of steps')
     const hasSeed = path === 'cluster' && values.some(value => isMap(value) && value.seed !== undefined)
     if (hasSeed || ['seed', 'cluster.seed'].includes(path)) throw varyError(source, path, 'use --seeds instead')
     return [path, values]

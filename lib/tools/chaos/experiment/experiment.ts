@@ -150,11 +150,12 @@ export interface TargetCommand {
   readonly selection?: ObjectSelection & { readonly index: number }
 }
 
-/** What a `count` step counts. Writes and failed calls are counted from the start of its measure. */
+/** What a `count` step counts. Writes, failed calls and leaders are counted from the start of its measure. */
 export type Counted =
   | { readonly type: 'objects'; readonly condition: ExperimentCondition }
   | { readonly type: 'writes'; readonly selection: ObjectSelection }
-  | { readonly type: 'failedCalls'; readonly probe: string }
+  | { readonly type: 'failedCalls' | 'longestOutage'; readonly probe: string }
+  | { readonly type: 'leaderChanges'; readonly role: string }
   | { readonly type: 'flood'; readonly id: string; readonly of: (typeof floodCounts)[number] }
 
 export const floodCounts = ['sent', 'succeeded', 'rejected', 'timedOut', 'failed', 'retries'] as const
@@ -220,6 +221,9 @@ interface StepOptions {
 export type ActionStep = ExperimentElement & StepAction & StepOptions
 export type ExperimentStep =
   ActionStep | (ExperimentElement & { readonly verb: 'together' | 'steps'; readonly steps: readonly ExperimentStep[] })
+
+export const unitOfMeasure = (step: ActionStep): 'ms' | 'count' =>
+  step.verb === 'count' && step.counted.type !== 'longestOutage' ? 'count' : 'ms'
 
 /** Whether later measures begin at this step, unless they name another. */
 export const startsMeasures = ({ verb }: ActionStep): boolean => verb === 'fault' || verb === 'store'

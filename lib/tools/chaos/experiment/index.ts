@@ -40,7 +40,8 @@ export {
   objectsMax,
   type ProbeWithBounds,
   probesMax,
-  recordsMetrics
+  recordsMetrics,
+  unitOfMeasure
 } from './experiment.js'
 export {
   nearestLine,

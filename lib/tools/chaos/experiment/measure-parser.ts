@@ -12,6 +12,7 @@ import {
   measuresMax,
   startsMeasures
 } from './experiment.js'
+import { electedRoles } from './leader-changes.js'
 import { isBounded, readRequiredText } from './value-parsers.js'
 
 export function readMeasure(fields: ConfigReader, isRequired: boolean): Measure | undefined {
@@ -30,12 +31,19 @@ export function readCounted(fields: ConfigReader): Counted {
 
 function readCountedFields(fields: ConfigReader): Counted {
   if (fields.has('writes')) return { type: 'writes', selection: readSelection(fields, 'writes') }
-  if (fields.has('failedCalls'))
-    return { type: 'failedCalls', probe: readRequiredText(fields, 'failedCalls', 'the name of a probe') }
+  for (const type of ['failedCalls', 'longestOutage'] as const)
+    if (fields.has(type)) return { type, probe: readRequiredText(fields, type, 'the name of a probe') }
+  if (fields.has('leaderChanges')) return readLeaderChanges(fields)
   if (fields.has('flood')) return readFloodCount(fields)
   const condition = readCondition(fields)
   if (isBounded(condition.count)) fields.fault('', 'takes no bounds: to check a number, use `expect`')
   return { type: 'objects', condition }
+}
+
+function readLeaderChanges(fields: ConfigReader): Counted {
+  const role = electedRoles.find(name => name === fields.raw('leaderChanges'))
+  if (role === undefined) fields.fault('leaderChanges', `must be one of ${electedRoles.join(', ')}`)
+  return { type: 'leaderChanges', role: role ?? 'store' }
 }
 
 function readFloodCount(fields: ConfigReader): Counted {
@@ -60,11 +68,13 @@ export function validateMeasures(fields: ConfigReader, { steps: groups, probes }
     validateStart(fields, step, steps.slice(0, index + 1))
     if (step.verb === 'count' && step.counted.type === 'flood')
       validateFlood(fields, step, step.counted.id, steps.slice(0, index))
-    if (step.verb !== 'count' || step.counted.type !== 'failedCalls') continue
+    if (step.verb !== 'count' || !('probe' in step.counted)) continue
+    if (step.counted.type === 'longestOutage' && step.measure.since !== undefined)
+      fields.fault(`${step.path}.since`, 'does not apply, because the longest outage is that of the whole run so far')
     const probeNames = probes.map(probe => probe.name)
     if (!probeNames.includes(step.counted.probe))
       fields.fault(
-        `${step.path}.count.failedCalls`,
+        `${step.path}.count.${step.counted.type}`,
         `names no probe; the probes are: ${probeNames.join(', ') || 'none'}`
       )
   }

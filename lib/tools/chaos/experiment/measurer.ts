@@ -8,7 +8,8 @@ import { awaitResult, type ExperimentHost, ExperimentRunError, type Task } from 
 import { type ConditionObserver, keepWatching } from './condition-observer.js'
 import { ConditionTracker } from './condition-tracker.js'
 import { type ConditionResult, countPassing, type ObjectSelection } from './expected-condition.js'
-import { type ActionStep, type Counted, startsMeasures } from './experiment.js'
+import { type ActionStep, type Counted, startsMeasures, unitOfMeasure } from './experiment.js'
+import { followLeader } from './leader-changes.js'
 import { type ExperimentProber, failedCallsMax } from './prober.js'
 
 export interface MeasureResult {
@@ -25,7 +26,7 @@ type Taken = { readonly count: number } | { readonly startMs: number; readonly e
 
 /** How long a tracker may lag behind the poll that has seen its condition hold. */
 const trackerLagMs = 1_000
-const writesMax = 1_000_000
+const changesMax = 1_000_000
 
 export class Measurer {
   readonly #host: ExperimentHost
@@ -33,7 +34,7 @@ export class Measurer {
   readonly #probers: readonly ExperimentProber[]
   readonly #steps: readonly ActionStep[]
   readonly #trackers = new Map<ActionStep, ConditionTracker>()
-  readonly #writeTimesMs = new Map<Counted, number[]>()
+  readonly #changeTimesMs = new Map<Counted, number[]>()
   readonly #taken = new Map<ActionStep, Taken>()
   readonly #stepStartsMs = new Map<string, number>()
   #lastFaultMs: number | undefined
@@ -56,6 +57,8 @@ export class Measurer {
     for (const step of this.#steps) {
       if (step.verb === 'count' && step.counted.type === 'writes')
         followers.push(yield* this.#followWrites(step.counted, step.counted.selection))
+      if (step.verb === 'count' && step.counted.type === 'leaderChanges')
+        followers.push(yield* followLeader(this.#host, step.counted.role, this.#changeRecorderOf(step.counted)))
       if (step.verb !== 'wait') continue
       const tracker = new ConditionTracker(this.#host, this.#observer, step.condition)
       this.#trackers.set(step, tracker)
@@ -64,11 +67,18 @@ export class Measurer {
     return followers.map(follower => runUntil(follower, isFinished))
   }
 
-  #followWrites(counted: Counted, selection: ObjectSelection): Task<Task<unknown>> {
+  #changeRecorderOf(counted: Counted): () => void {
     const timesMs: number[] = []
-    this.#writeTimesMs.set(counted, timesMs)
+    this.#changeTimesMs.set(counted, timesMs)
+    return () => {
+      if (timesMs.length < changesMax) timesMs.push(this.#host.nowMs())
+    }
+  }
+
+  #followWrites(counted: Counted, selection: ObjectSelection): Task<Task<unknown>> {
+    const recordChange = this.#changeRecorderOf(counted)
     const record = (_items: unknown, revision?: number): ConditionResult => {
-      if (revision !== undefined && timesMs.length < writesMax) timesMs.push(this.#host.nowMs())
+      if (revision !== undefined) recordChange()
       return keepWatching
     }
     return this.#observer.follow(selection, record, () => false)
@@ -114,18 +124,24 @@ export class Measurer {
   *#count(step: Extract<ActionStep, { verb: 'count' }>, fromMs: number): Task<ConditionResult> {
     const count = yield* this.#readCount(step.counted, fromMs)
     this.#taken.set(step, typeof count === 'string' ? 'failed' : { count })
-    return typeof count === 'string'
-      ? { holds: false, text: count }
-      : { holds: true, text: `${step.measure?.name}: ${count}` }
+    if (typeof count === 'string') return { holds: false, text: count }
+    return {
+      holds: true,
+      text: `${step.measure?.name}: ${unitOfMeasure(step) === 'ms' ? formatDuration(count) : count}`
+    }
   }
 
   /** Returns the reason if the count is not known. */
   *#readCount(counted: Counted, fromMs: number): Task<number | string> {
     const countFrom = (timesMs: readonly number[] = [], max: number): number | string =>
       timesMs.length < max ? timesMs.filter(atMs => atMs >= fromMs).length : `a run can count at most ${max}`
-    if (counted.type === 'writes') return countFrom(this.#writeTimesMs.get(counted), writesMax)
-    if (counted.type === 'failedCalls')
-      return countFrom(this.#probers.find(({ probe }) => probe.name === counted.probe)?.failureTimesMs, failedCallsMax)
+    if (counted.type === 'writes' || counted.type === 'leaderChanges')
+      return countFrom(this.#changeTimesMs.get(counted), changesMax)
+    if ('probe' in counted) {
+      const prober = this.#probers.find(({ probe }) => probe.name === counted.probe)
+      if (counted.type === 'failedCalls') return countFrom(prober?.failureTimesMs, failedCallsMax)
+      return Math.round((prober?.stats.report().longestOutageMs ?? 0) * (this.#host.timeScale ?? 1))
+    }
     if (counted.type === 'flood') {
       const { faults, ended } = yield* awaitResult(this.#host.faults())
       const record = [...ended, ...faults].findLast(({ id }) => id === counted.id)
@@ -138,7 +154,7 @@ export class Measurer {
   /** The times are the cluster's. `startedMs` is the time of the first step. */
   results(startedMs: number, clock: RunClock): MeasureResult[] {
     return this.#steps.map((step): MeasureResult => {
-      const head = { name: step.measure?.name ?? '', unit: step.verb === 'count' ? 'count' : 'ms' } as const
+      const head = { name: step.measure?.name ?? '', unit: unitOfMeasure(step) }
       const taken = this.#taken.get(step) ?? 'skipped'
       if (typeof taken === 'string') return { ...head, outcome: taken, value: null }
       if ('count' in taken) return { ...head, outcome: 'measured', value: taken.count }

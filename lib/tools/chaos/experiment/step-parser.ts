@@ -325,6 +325,8 @@ function readNonEmptyText(fields: ConfigReader, key: string): string {
 function formatCounted(counted: Counted): string {
   if (counted.type === 'writes') return `the writes of ${formatObjectSelection(counted.selection)}`
   if (counted.type === 'flood') return `the requests of ${counted.id}: ${counted.of}`
+  if (counted.type === 'leaderChanges') return `the new leaders of ${counted.role}`
+  if (counted.type === 'longestOutage') return `the longest outage of ${counted.probe}`
   return counted.type === 'objects'
     ? counted.condition.text.replace(/ exists$/, '')
     : `the failed calls of ${counted.probe}`

@@ -41,6 +41,25 @@ t.test('a change of an object is measured to its write, and failed calls are tho
   t.ok(measures['calls succeed again'].value < measures['node not ready'].value + 2_000)
 })
 
+t.test('a new leader is counted once, and the longest outage is that of the probe', async t => {
+  const { report, measures } = await run(`
+cluster: { nodes: 0 }
+probes: [{ call: api/write, timeout: 500ms }]
+steps:
+  - fault: { action: kill, targets: [store:leader], power: true, for: 3s }
+  - wait: 12s
+  - { count: { leaderChanges: store }, measure: leaders }
+  - { count: { leaderChanges: scheduler }, measure: schedulers }
+  - { count: { longestOutage: api/write }, measure: outage }`)
+  t.strictSame([measures.leaders.value, measures.schedulers.value], [1, 0])
+  t.ok(measures.outage.value > 0)
+  t.hasStrict(measures.outage, { unit: 'ms', value: report.probes[0].longestOutageMs })
+})
+
+t.test('the four variants of the rolling reboot are valid', async t => {
+  t.equal(read(example('rolling-reboot')).variants.length, 4)
+})
+
 t.test('a run gives the same measures with and without a trace, so the playground opens that very run', async t => {
   const [{ source, assignments }] = read(example('elections')).variants
   const { report } = await run(example('elections'), 7)

@@ -13,12 +13,22 @@ import {
 } from '../../../../lib/tools/study/index.js'
 import { formatCsv, renderStudyPage } from '../../../../lib/tools/study/node/index.js'
 import { quantileOf } from '../../../../lib/tools/study/statistics.js'
+import { formatAssigned } from '../../../../lib/tools/study/study.js'
 
 const configMap = '{ apiVersion: v1, kind: ConfigMap, metadata: { name: a.b }, data: { x.y: old } }'
 const steps = `steps:
   - { name: stop, fault: { action: kill, targets: [store:leader] } }
   - { wait: { parts: store, where: { leads: true }, count: 1 }, measure: leader }`
 const read = text => readStudy('x.yaml', text, { load: () => configMap, loadText: () => '' })
+
+t.test('a varied group of steps is shown by its name', async t => {
+  const groups = '[{ name: short, steps: [{ wait: 1s }] }, { name: long, steps: [{ wait: 9s }] }]'
+  const { variants } = read(`vary: { 'steps[0]': ${groups} }\nsteps: [{ wait: 0 }]`)
+  t.strictSame(
+    variants.map(({ assignments }) => formatAssigned(assignments[0].value)),
+    ['short', 'long']
+  )
+})
 
 t.test('the varied fields multiply, and the last one changes fastest', async t => {
   const { variants } = read(`vary: { cluster.stores: [3, 5], 'steps[stop].fault.for': [1s, 2s] }\n${steps}`)
@@ -70,6 +80,8 @@ t.test('a measure needs a start and a name of its own, and only a study can vary
     [`steps: [{ ${wait}, measure: a, since: later }, { name: later, wait: 1s }]`, 'or of an earlier one'],
     [`steps: [{ ${wait}, since: a }]`, 'add `measure`'],
     ['steps: [{ count: { get: pods } }]', 'measure: is required'],
+    ['steps: [{ count: { leaderChanges: kubelet }, measure: a }]', 'must be one of store,'],
+    ['steps: [{ count: { longestOutage: api/read }, measure: a }]', 'names no probe'],
     ['steps: [{ count: { failedCalls: service/web }, measure: a }]', 'names no probe'],
     [`${steps}\n  - { count: { get: pods }, measure: leader }`, 'is the name of an earlier measure'],
     [`vary: { cluster.stores: [3] }\n${steps}`, 'run it with `kabuki study`']
