@@ -440,13 +440,16 @@ class NodeLifecycleController {
     for (const pod of this.#pods.store.byIndex('node', name)) {
       if (!isPodReady(pod) || isPodTerminal(pod)) continue
       const condition = { type: 'Ready', status: 'False', lastTransitionTime: formatTime(ctx.clusterMs) }
-      const patch = { metadata: { uid: pod.metadata.uid }, status: { conditions: [condition] } }
+      // Upstream sends an update, so a pod that has changed since it was cached gives a conflict.
+      const { uid, resourceVersion } = pod.metadata
+      const patch = { metadata: { uid, resourceVersion }, status: { conditions: [condition] } }
       const result = yield* client.patch(resources.pods, pod.metadata, patch, {
         type: 'strategic',
         subresource: 'status'
       })
-      if (!result.ok && result.error.reason !== 'NotFound') succeeded = false
-      else this.#recorder.event(pod, 'Warning', 'NodeNotReady', 'Node is not ready')
+      if (!result.ok && result.error.reason === 'NotFound') continue
+      succeeded &&= result.ok
+      this.#recorder.event(pod, 'Warning', 'NodeNotReady', 'Node is not ready')
     }
     return succeeded
   }
