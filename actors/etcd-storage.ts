@@ -64,10 +64,11 @@ export const etcdStorage: Actor<StorageProtocol, EtcdStorageArgs, EtcdStorageSta
     *revision(ctx, { client, prefix }) {
       if (client === undefined) return rejectWhileStarting()
       const request = { key: prefix.healthKey, keysOnly: true }
+      const { targetRevision } = client.watches
       const response = yield* client.connection.call<EtcdRangeResponse>(etcdMethods.range, request, ctx.leftMs, true)
       if (response instanceof Rejection) return response
       const { revision } = response.header as EtcdHeader
-      client.watches.advanceTo(revision)
+      client.watches.advanceTo(revision, targetRevision)
       return { revision }
     },
     *txn(ctx, { client, translation }, txn) {

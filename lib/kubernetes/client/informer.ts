@@ -8,8 +8,10 @@
 // The informer lists the collection and watches from the list's revision. If the stream ends, the server cannot be
 // reached or it responds with 429, the informer resumes from the last revision that it saw. It relists:
 // - after any other error, such as `410 Expired` or an object that the server could not convert;
-// - after a watch that is reset, whose connection is lost, or that ends at once without an event;
-// - after a delta that does not match the cached state, which means that an event is missing.
+// - after a watch that is reset, whose connection is lost, or that ends at once without an event.
+//
+// A delta that does not match the cached state means that an event is missing, as after a restore. client-go cannot
+// notice that, so the informer does not relist either. It resumes with a watch that has whole objects.
 //
 // A relist accepts any state that is not older than the last revision seen. If the server cannot serve that, the
 // informer asks for the latest state. `informer-retries.ts` decides how long it waits between attempts.
@@ -97,7 +99,7 @@ export interface InformerFailure {
 
 /** How a watch ended. After `resume` the next one starts at once, and after `retry` it starts after a wait. */
 interface WatchEnd {
-  readonly next: 'resume' | 'retry' | 'relist' | 'fillGap'
+  readonly next: 'resume' | 'retry' | 'relist' | 'resumeWithoutDeltas'
   readonly error?: ApiError
 }
 
@@ -242,15 +244,16 @@ export class Informer<T extends ApiObject> {
     this.#ctx.attribution = unattributed
     const retries = new InformerRetries(this.#ctx, this.#client)
     const startedMs = this.#ctx.nowMs
-    for (;;) {
+    for (let acceptsDeltas = true; ;) {
       const listError = this.#needsList ? yield* this.#list() : undefined
       if (listError !== undefined) {
         const isStarting = !this.#listed && this.#ctx.nowMs - startedMs < startupMs
         yield* isStarting && isCausedByOutage(listError) ? retries.waitBriefly() : retries.wait()
         continue
       }
-      const { next, error } = yield* this.#watch()
-      this.#needsList = next === 'relist' || next === 'fillGap'
+      const { next, error }: WatchEnd = yield* this.#watch(acceptsDeltas)
+      acceptsDeltas = next !== 'resumeWithoutDeltas'
+      this.#needsList = next === 'relist'
       if (next === 'resume') retries.recordProgress()
       else if (next === 'retry') yield* retries.waitToWatch(error)
       else if (next === 'relist') yield* retries.wait()
@@ -350,7 +353,7 @@ export class Informer<T extends ApiObject> {
 
   // Watching ----------------------------------------------------------------------------------------
 
-  *#watch(): Flow<WatchEnd> {
+  *#watch(acceptsDeltas: boolean): Flow<WatchEnd> {
     const { resource, namespace, labelSelector, fieldSelector } = this.#options
     const heads = metadataModeOf(this.#options)
     this.counters.watches++
@@ -359,7 +362,7 @@ export class Informer<T extends ApiObject> {
       labelSelector,
       fieldSelector,
       heads,
-      light: true,
+      light: acceptsDeltas,
       resourceVersion: this.#revision,
       allowWatchBookmarks: true,
       timeoutSeconds: Math.floor(watchSecondsMin * (1 + this.#ctx.random()))
@@ -422,7 +425,7 @@ export class Informer<T extends ApiObject> {
       const revision = object.metadata.resourceVersion
       if (type !== 'BOOKMARK' && !this.#apply(event)) {
         this.#ctx.log('watch has a gap', { resource: this.resource.plural, key: event.key, since: event.since })
-        return { next: 'fillGap' }
+        return { next: 'resumeWithoutDeltas' }
       }
       if (revision !== undefined) this.#revision = revision
       if (type === 'BOOKMARK') continue

@@ -5,7 +5,6 @@
 // - A read is retried on the next member after any member failure. A write is retried only if it definitely had no
 //   effect.
 // - A write that may have taken effect is reported as indefinite and is never sent twice.
-// - Once etcd is found to have been restored from a backup, every call is rejected with `restored`.
 
 import { type GrpcConnectOptions, grpcClientPort } from '../../io/grpc-client/index.js'
 import {
@@ -19,11 +18,10 @@ import {
   sleep
 } from '../../runtime/actor/index.js'
 import { ProtobufCodec, type ProtobufDescriptor } from '../../runtime/protobuf/index.js'
-import { formatRestoredMessage, type StorageProtocol } from '../storage/index.js'
+import type { StorageProtocol } from '../storage/index.js'
 import { KeyPrefix } from './key-prefix.js'
 import { type Call, checkPermissions, type VerificationFailure, verifyMember } from './member-verification.js'
 import { type EtcdHeader, isKeyField } from './messages.js'
-import { ObservedHistory } from './restore-detection.js'
 import { isMemberFailure, isTimeout, toStorageRejection } from './translate-errors.js'
 
 export interface EtcdConfig {
@@ -60,7 +58,7 @@ const retryMs = 200
  * How long startup tolerates each kind of failure. An etcd that starts together with kabuki may not be listening yet,
  * or may be electing a leader.
  */
-export const startTimeoutsMs = { absent: 5_000, busy: 20_000, unfit: 0, other: 0, restored: 0 } as const
+export const startTimeoutsMs = { absent: 5_000, busy: 20_000, unfit: 0, other: 0 } as const
 /** A read gives up on an unresponsive member after this time, if there is another member to try. */
 const readFailoverMs = 1_000
 /** If a caller abandons a call that has been pending this long, the member is considered unresponsive. */
@@ -68,7 +66,6 @@ const suspectAfterMs = 800
 
 export class EtcdConnection {
   readonly codec: ProtobufCodec
-  readonly history = new ObservedHistory()
   readonly prefix: KeyPrefix
   /** Whether our user may read keys outside the prefix. */
   mayReadAll = false
@@ -81,7 +78,6 @@ export class EtcdConnection {
   #clusterId: bigint | undefined
   #isStarted = false // While this is false, `start` publishes the status itself.
   #problem = '' // The published problem. It is set when a call has failed on every member.
-  #restoredRejection: Rejection | undefined
 
   constructor(ctx: EtcdContext, config: EtcdConfig, descriptor: ProtobufDescriptor) {
     this.codec = new ProtobufCodec(descriptor, { isKey: isKeyField })
@@ -150,7 +146,6 @@ export class EtcdConnection {
       const attemptTimeoutMs = (): number =>
         Math.min(Math.max(1, deadlineMs - this.#ctx.nowMs), isRead && !isLast ? readFailoverMs : timeoutMs)
       const verifyRejection = yield* this.#suspectIfAbandoned(member, this.ensureVerified(member, attemptTimeoutMs()))
-      if (this.#restoredRejection !== undefined) return this.#restoredRejection
       let rejection = verifyRejection
       if (rejection !== undefined) this.failOverFrom(member)
       else {
@@ -172,7 +167,6 @@ export class EtcdConnection {
   #recordResponse<T extends { readonly header?: EtcdHeader }>(response: T): T {
     this.#failoverCount = 0
     if (this.#problem !== '') this.#publishStatus('')
-    this.history.recordRevision(response.header?.revision ?? 0)
     return response
   }
 
@@ -204,12 +198,8 @@ export class EtcdConnection {
    * caller's request has not been sent.
    */
   *ensureVerified(member: EtcdMember, timeoutMs?: number): Flow<Rejection | undefined> {
-    const failure =
-      member.isVerified || this.#restoredRejection !== undefined ? undefined : yield* this.#verify(member, timeoutMs)
-    return (
-      this.#restoredRejection ??
-      (failure && reject(failure.isDenied === true ? 'denied' : 'unavailable', failure.problem))
-    )
+    const failure = member.isVerified ? undefined : yield* this.#verify(member, timeoutMs)
+    return failure && reject(failure.isDenied === true ? 'denied' : 'unavailable', failure.problem)
   }
 
   get #port() {
@@ -258,15 +248,13 @@ export class EtcdConnection {
   }
 
   *#verify(member: EtcdMember, timeoutMs?: number): Flow<VerificationFailure | undefined> {
-    const expected = { prefix: this.prefix, clusterId: this.#clusterId, history: this.history }
+    const expected = { prefix: this.prefix, clusterId: this.#clusterId }
     const result = yield* verifyMember(member.endpoint, this.#createCall(member, timeoutMs), expected)
     member.isInOtherCluster = 'problem' in result && result.kind === 'other'
-    if ('problem' in result) {
-      if (result.kind === 'restored') this.#markRestored(result.problem)
-      else if (this.#isStarted && this.#members.every(({ isInOtherCluster }) => isInOtherCluster))
-        this.#markRestored('it has become another cluster')
-      return result
-    }
+    // A restore gives etcd a new cluster ID if its members have other addresses. Upstream goes on with any ID.
+    const isReplaced = this.#isStarted && this.#members.every(({ isInOtherCluster }) => isInOtherCluster)
+    if (isReplaced) this.#clusterId = undefined
+    if ('problem' in result) return result
     this.#clusterId = result.clusterId
     member.version = result.version
     member.isVerified = true
@@ -274,20 +262,12 @@ export class EtcdConnection {
     return undefined
   }
 
-  #markRestored(evidence: string): void {
-    if (this.#restoredRejection !== undefined) return
-    this.#restoredRejection = reject('restored', formatRestoredMessage(evidence))
-    this.#ctx.log('etcd was restored', { sign: evidence })
-    this.#publishStatus()
-  }
-
   #publishStatus(problem = this.#problem): void {
-    this.#problem = this.#restoredRejection?.detail ?? problem
+    this.#problem = problem
     if (!this.#isStarted) return
     const facts = { endpoint: this.current.endpoint, version: this.current.version }
-    const fatal = this.#restoredRejection !== undefined && { fatal: true }
     this.#ctx.show(
-      this.#problem === '' ? { ready: true, ...facts } : { ready: false, ...facts, problem: this.#problem, ...fatal }
+      this.#problem === '' ? { ready: true, ...facts } : { ready: false, ...facts, problem: this.#problem }
     )
   }
 }

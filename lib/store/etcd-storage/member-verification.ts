@@ -1,13 +1,12 @@
 // Checks whether an etcd member is usable, and which permissions our user has on it.
 //
-// A member is usable if its version is recent enough, it serves a linearizable read, and it matches the cluster ID and
-// history observed so far. Our user only needs access to the keys under the prefix. Some releases report their version
+// A member is usable if its version is recent enough, it serves a linearizable read, and it matches the cluster ID
+// observed so far. Our user only needs access to the keys under the prefix. Some releases report their version
 // only to root, so the version is optional.
 
 import type { Failure, Flow, Outcome } from '../../runtime/actor/index.js'
 import { everyKey, type KeyPrefix } from './key-prefix.js'
 import { type EtcdRangeResponse, type EtcdStatusResponse, etcdMethods } from './messages.js'
-import { matchesSeenEvent, ObservedHistory } from './restore-detection.js'
 import { checkEtcdVersion } from './supported-versions.js'
 import { isTimeout, isTlsFailure, toStorageRejection } from './translate-errors.js'
 
@@ -24,9 +23,9 @@ export interface VerifiedMember {
 export interface VerificationFailure {
   /**
    * An `absent` member is unreachable, and a `busy` one is not serving yet. Waiting does not help for `unfit`
-   * (unsupported or misconfigured), `other` (in a different cluster) or `restored` (from a backup).
+   * (unsupported or misconfigured) or `other` (in a different cluster).
    */
-  readonly kind: 'absent' | 'busy' | 'unfit' | 'other' | 'restored'
+  readonly kind: 'absent' | 'busy' | 'unfit' | 'other'
   readonly problem: string
   readonly isDenied?: boolean
 }
@@ -34,16 +33,13 @@ export interface VerificationFailure {
 interface ExpectedState {
   readonly prefix: KeyPrefix
   readonly clusterId: bigint | undefined
-  readonly history: ObservedHistory
 }
 
 export function* verifyMember(
   endpoint: string,
   call: Call,
-  { prefix, clusterId, history }: ExpectedState
+  { prefix, clusterId }: ExpectedState
 ): Flow<VerifiedMember | VerificationFailure> {
-  // Capture these before the read, because revisions observed while it is in flight may be newer than its response.
-  const { revision, lastEvent } = history
   const unusable = (kind: VerificationFailure['kind'], reason: string): VerificationFailure => ({
     kind,
     problem: `etcd at ${endpoint} cannot be used: ${reason}`
@@ -62,17 +58,6 @@ export function* verifyMember(
   if (header === undefined) return unusable('unfit', 'it does not report its cluster ID')
   if (clusterId !== undefined && header.clusterId !== clusterId)
     return unusable('other', 'it belongs to another cluster')
-  if (header.revision < revision)
-    return { kind: 'restored', problem: `its revision went back from ${revision} to ${header.revision}` }
-  if (lastEvent !== undefined) {
-    const { key, modRevision } = lastEvent.kv
-    const reread = yield* call<EtcdRangeResponse>(etcdMethods.range, { key, revision: modRevision })
-    // If the revision is compacted, the check can be skipped, because watches fail too and their clients relist.
-    if (!reread.ok && toStorageRejection(reread.error).code !== 'compacted')
-      return toVerificationFailure(endpoint, reread.error)
-    if (reread.ok && !matchesSeenEvent(lastEvent, reread.value))
-      return { kind: 'restored', problem: `its revision ${modRevision} has different content now` }
-  }
   return { clusterId: header.clusterId, version }
 }
 
@@ -112,7 +97,7 @@ export function* verifyAtStartup(
   call: Call,
   prefix: KeyPrefix
 ): Flow<VerificationFailure | undefined> {
-  const verified = yield* verifyMember(endpoint, call, { prefix, clusterId: undefined, history: new ObservedHistory() })
+  const verified = yield* verifyMember(endpoint, call, { prefix, clusterId: undefined })
   const result = 'problem' in verified ? verified : yield* checkPermissions(endpoint, call, prefix)
   return 'problem' in result ? result : undefined
 }

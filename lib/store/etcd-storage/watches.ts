@@ -76,12 +76,16 @@ export class EtcdWatches {
     this.#messageNames = methods[etcdMethods.watch] as ProtobufDescriptor['methods'][string]
   }
 
+  get targetRevision(): number {
+    return this.#targetRevision
+  }
+
   /**
    * Advances the watches to `revision`. The store has reached that revision, and a reader is waiting for them to catch
-   * up.
+   * up. `earlierTarget` is the target from before the revision was read. A lower revision means that etcd was restored.
    */
-  advanceTo(revision: number): void {
-    if (revision <= this.#targetRevision) return
+  advanceTo(revision: number, earlierTarget: number): void {
+    if (revision >= earlierTarget && revision <= this.#targetRevision) return
     this.#targetRevision = revision
     for (const openWatch of this.#open) if (this.#isBehind(openWatch)) this.#requestProgress(openWatch)
   }
@@ -162,7 +166,6 @@ export class EtcdWatches {
         if (response instanceof Rejection) return response
         if (response.canceled) return cancelRejectionOf(response)
         if (response.created) continue
-        this.#connection.history.recordWatchResponse(response)
         const events = response.events.filter(({ kv }) => (kv?.modRevision ?? 0) >= openWatch.startRevision)
         if (events.length === 0 && response.events.length > 0) continue
         const batch = this.#translation.watchBatch({ ...response, events }, openWatch.packed)

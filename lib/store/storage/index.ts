@@ -1,6 +1,5 @@
 // This module defines the interface that the apiserver requires of a store.
 
-export { formatRestoredMessage } from './restored-store-error.js'
 export type {
   StoreAccess,
   StoreAuthChange,

@@ -53,17 +53,14 @@ interface ReadinessDependencies {
 export function readiness({ ctx, gates, reflector, loaded }: ReadinessDependencies): Filter {
   function* awaitCache(): Flow<void> {
     const reached = yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
-    if (!reached.ok)
-      throw reached.error.code === 'restored'
-        ? errors.serviceUnavailable(reached.error.detail)
-        : errors.serverStarting()
+    if (!reached.ok) throw errors.serverStarting()
   }
   /** A health check is served after the wait, because its response says what is wrong. */
   function* awaitStore({ url }: IncomingRequest): Flow<void> {
     const deadlineMs = ctx.nowMs + storeWaitMsMax
     while (ctx.nowMs < deadlineMs) {
       const reached = yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
-      if (reached.ok || reached.error.code === 'restored') return
+      if (reached.ok) return
       yield* sleep('monotonic', pollIntervalMs)
     }
     if (!healthPaths.test(url)) throw errors.serverStarting()

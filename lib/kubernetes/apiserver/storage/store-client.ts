@@ -7,7 +7,6 @@
 //   (lib/runtime/std/compressed-value.ts).
 // - If membership can change, the client rediscovers the members after all of them have failed.
 // - Requests take turns among the members (see round-robin.ts). A watch stays with one member until that fails.
-// - Once the store is found to have been restored from a backup, every request fails.
 
 import { type Failure, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
 import { packValue } from '../../../runtime/std/index.js'
@@ -30,17 +29,7 @@ import { RoundRobin, type SendToStore, type StoreClientContext, type StoreConnec
 
 /** These failures depend on the request or on the state of the whole store, so trying another member would not help. */
 const nonRetryableCodes = new Set([
-  ...[
-    'compacted',
-    'future revision',
-    'no space',
-    'over quota',
-    'corrupt',
-    'invalid',
-    'unknown message',
-    'denied',
-    'restored'
-  ],
+  ...['compacted', 'future revision', 'no space', 'over quota', 'corrupt', 'invalid', 'unknown message', 'denied'],
   ...['request too large', 'too many ops', 'duplicate key', 'empty key', 'key not found', 'lease not found']
 ])
 
@@ -85,8 +74,6 @@ export class StoreClient {
   readonly #find: FindStores | undefined
   readonly #transformer: EncryptionTransformer | undefined
   #stores: readonly StoreRef[]
-  /** This is set permanently once the store has lost revisions that it had already reported. */
-  restored: Failure | undefined
   /** The cost of the reads that the cache has spared the store, and that upstream would have sent to etcd. */
   sparedReadsMs = 0
   #currentIndex = 0
@@ -112,6 +99,10 @@ export class StoreClient {
    */
   get hasSingleEndpoint(): boolean {
     return this.#stores.length === 1 && this.#find === undefined
+  }
+
+  get memberCount(): number {
+    return this.#stores.length
   }
 
   get hasSeveralMembers(): boolean {
@@ -276,7 +267,6 @@ export class StoreClient {
     const send: SendToStore<StoreTxnResponse> = (store, timeoutMs) => store.ask(timeoutMs, 'txn', encrypted)
     let store: StoreRef | undefined
     for (let tries = 1; ; tries++) {
-      if (this.restored !== undefined) return { outcome: { ok: false, error: this.restored }, uncertain }
       const timeoutMs = this.#attemptTimeoutMs(tries, repeatable)
       store = this.#roundRobin.pick(this.#stores, key, store)
       const outcome = yield* this.#attempt(store, key, timeoutMs, deadlineMs, send)
@@ -307,7 +297,6 @@ export class StoreClient {
   *#read<T>(key: string, deadlineMs: number, send: SendToStore<T>): Flow<Outcome<T>> {
     let store: StoreRef | undefined
     for (let tries = 1; ; tries++) {
-      if (this.restored !== undefined) return { ok: false, error: this.restored }
       store = this.#roundRobin.pick(this.#stores, key, store)
       const outcome: Outcome<T> = yield* this.#attempt(
         store,

@@ -9,10 +9,9 @@ import type { Pod } from '../../kinds/index.js'
 import { errors, type StatusError } from '../../object/index.js'
 import { queryFlag } from '../request/request-info.js'
 import type { ResourceCall } from '../request/resource-request-and-response.js'
-import { keyOf } from '../resources/catalogue.js'
 import { formatStoreFailure } from '../storage/store-client.js'
+import { getEntry } from '../verbs/get-entry.js'
 import type { Registry } from '../verbs/handler-dependencies.js'
-import { awaitRevision } from '../verbs/wait-for-resource-version.js'
 import { isExternalNode, kubeletRouteOf, sendRelay } from './kubelet-connection.js'
 import { parseLogOptions, resolveContainerName } from './log-options.js'
 
@@ -34,8 +33,7 @@ export interface LogChannel {
 export function* servePodLogs(registry: Registry, call: ResourceCall, channel: LogChannel): Flow<void> {
   const { resource, target } = call
   const options = parseLogOptions(call)
-  yield* awaitRevision(registry, '', call)
-  const entry = call.cacher.get(keyOf(resource, target.namespace, target.name))
+  const entry = yield* getEntry(registry, call)
   if (entry === undefined) throw errors.notFound(resource.groupResource, target.name)
   const pod = entry.object() as Pod
   const request: LogRequest = {

@@ -10,9 +10,8 @@ import { isUpgrade } from '../request/content-negotiation.js'
 import type { IncomingRequest } from '../request/incoming-request.js'
 import { type Query, queryFlag } from '../request/request-info.js'
 import type { ResourceCall } from '../request/resource-request-and-response.js'
-import { keyOf } from '../resources/catalogue.js'
+import { getEntry } from '../verbs/get-entry.js'
 import type { Registry } from '../verbs/handler-dependencies.js'
-import { awaitRevision } from '../verbs/wait-for-resource-version.js'
 import { kubeletRouteOf, type RelayRoute } from './kubelet-connection.js'
 import { resolveContainerName } from './log-options.js'
 import { findStubbedExec, type StubbedExec } from './stubbed-exec.js'
@@ -26,8 +25,8 @@ export function* resolveStreamRoute(
   incoming: IncomingRequest
 ): Flow<RelayRoute | StubbedExec> {
   const { resource, target, query } = call
-  yield* awaitRevision(registry, '', call)
-  const pod = call.cacher.get(keyOf(resource, target.namespace, target.name))?.object() as Pod | undefined
+  const entry = yield* getEntry(registry, call)
+  const pod = entry?.object() as Pod | undefined
   if (pod === undefined) throw errors.notFound(resource.groupResource, target.name)
   const isPortForward = target.subresource === 'portforward'
   const container = isPortForward ? '' : resolveContainerName(pod, query.get('container') ?? '')

@@ -11,13 +11,12 @@ import { convertEntries, objectInVersion } from '../request/conversion.js'
 import { decodeObject, type ExpectedType, fieldValidationOf, isDryRun } from '../request/decoding.js'
 import { addWarnings, type HttpReply, type ResourceCall } from '../request/resource-request-and-response.js'
 import { formatReply, toAcceptedShape } from '../request/serializer.js'
-import { keyOf } from '../resources/catalogue.js'
 import { Applier } from '../verbs/apply.js'
+import { getEntry } from '../verbs/get-entry.js'
 import { guaranteedUpdate, preconditionFailure } from '../verbs/guaranteed-update.js'
 import type { Registry } from '../verbs/handler-dependencies.js'
 import { createPatchFunction } from '../verbs/patch.js'
 import { checkNames, checkUid, decideAdmittedUpdate } from '../verbs/update.js'
-import { awaitRevision } from '../verbs/wait-for-resource-version.js'
 
 const expected: ExpectedType = {
   apiVersion: 'autoscaling/v1',
@@ -31,8 +30,7 @@ export function scale(registry: Registry, call: ResourceCall): Flow<HttpReply> {
 }
 
 function* getScale(registry: Registry, call: ResourceCall): Flow<HttpReply> {
-  yield* awaitRevision(registry, call.query.get('resourceVersion'), call)
-  const entry = call.cacher.get(keyOf(call.resource, call.target.namespace, call.target.name))
+  const entry = yield* getEntry(registry, call, call.query.get('resourceVersion'))
   if (entry === undefined) throw errors.notFound(call.resource.groupResource, call.target.name)
   const { scale: mapping } = call.resource.kind
   yield* convertEntries(registry, call.resource, [entry])

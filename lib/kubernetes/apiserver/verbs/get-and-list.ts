@@ -8,16 +8,16 @@ import type { HttpReply, ResourceCall } from '../request/resource-request-and-re
 import { ResponseSerializer } from '../request/serializer.js'
 import { keyOf } from '../resources/catalogue.js'
 import type { CacheEntry } from '../storage/watch-cache/entry.js'
+import { getEntry } from './get-entry.js'
 import type { Registry } from './handler-dependencies.js'
 import { type ListOptions, parseListOptions } from './list-options.js'
 import { type ListPage, readPage } from './list-pagination.js'
 import { countSkipped, selectionOf } from './selector-matching.js'
-import { awaitRevision, checkCacheIsLive } from './wait-for-resource-version.js'
+import { checkCacheIsLive } from './wait-for-resource-version.js'
 
 export function* get(registry: Registry, call: ResourceCall): Flow<HttpReply> {
-  const { resource, target, query } = call
-  yield* awaitRevision(registry, query.get('resourceVersion'), call)
-  const entry = call.cacher.get(keyOf(resource, target.namespace, target.name))
+  const { resource, query } = call
+  const entry = yield* getEntry(registry, call, query.get('resourceVersion'))
   if (entry === undefined) throw missingEntryError(registry, call)
   yield* convertEntries(registry, resource, [entry])
   const serializer = new ResponseSerializer(resource, call.accepted)

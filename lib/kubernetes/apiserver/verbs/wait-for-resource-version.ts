@@ -25,7 +25,6 @@ function* awaitFresh({ ctx }: Storage, { resource, deadlineMs }: ResourceCall): 
     const timeoutMs = Math.max(1, Math.min(revisionTimeoutMs, deadlineMs - ctx.nowMs))
     const fresh = yield* ask(ctx.self, timeoutMs, 'fresh', { prefix: resource.prefix })
     if (fresh.ok) return
-    if (fresh.error.code === 'restored') throw errors.serviceUnavailable(fresh.error.detail)
     if (fresh.error.code === 'store' || ctx.nowMs >= deadlineMs)
       throw errors.timeout(`the store does not respond: ${formatStoreFailure(fresh.error)}`)
   }
@@ -38,7 +37,6 @@ export function* awaitRevision(storage: Storage, version: string | undefined, ca
   if (version === undefined || version === '') return
   const revision = parseRevision(version)
   const reached = yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision })
-  if (!reached.ok && reached.error.code === 'restored') throw errors.serviceUnavailable(reached.error.detail)
   if (!reached.ok) throw errors.tooLargeResourceVersion(revision, cache.revision)
 }
 

@@ -132,8 +132,7 @@ function* streamEvents(
 function* awaitPosition(registry: Registry, revision: number, deadlineMs: number): Flow<boolean> {
   while (revision > registry.cache.revision) {
     if (registry.ctx.realMs >= deadlineMs) return false
-    const reached = yield* ask(registry.ctx.self, freshTimeoutMs, 'reach', { revision })
-    if (!reached.ok && reached.error.code === 'restored') throw errors.serviceUnavailable(reached.error.detail)
+    yield* ask(registry.ctx.self, freshTimeoutMs, 'reach', { revision })
   }
   return true
 }

@@ -297,7 +297,7 @@ t.test(
   }
 )
 
-t.test('an informer merges deltas, ignores a duplicate delta, and relists after a gap', async t => {
+t.test('an informer merges deltas, ignores a duplicate delta, and asks for whole objects after a gap', async t => {
   const { world, history, apiservers } = startCluster(4, 1)
   const key = '/configmaps/default/a'
   history.write(key, { apiVersion: 'v1', kind: 'ConfigMap', ...configMap('a') } as never, undefined)
@@ -309,7 +309,9 @@ t.test('an informer merges deltas, ignores a duplicate delta, and relists after 
     const old = history.objects.get(key) as ConfigMap
     const { metadata } = history.write(key, { ...old, data: { ...old.data, [name]: '' } } as never, old as never)
     const event = { type: 'MODIFIED', object: { metadata, data: { [name]: '' } }, since: old.metadata.resourceVersion }
-    Object.assign(history.events.at(-1) as FakeStoreEvent, { text: `${JSON.stringify(event)}\n`.repeat(times) })
+    const stored = history.events.at(-1) as FakeStoreEvent
+    const text = times === 0 ? '' : stored.text
+    Object.assign(stored, { text, deltaText: `${JSON.stringify(event)}\n`.repeat(times) })
     for (const ref of history.apiservers) world.client.tell(ref as Ref<{ changed(): void }>, 'changed')
     world.run(world.nowMs + 100)
   }
@@ -323,7 +325,7 @@ t.test('an informer merges deltas, ignores a duplicate delta, and relists after 
   t.strictSame(states(), Array(2).fill([1, { value: '', b: '', c: '' }]))
   add('d', 0)
   add('e', 1)
-  t.strictSame(states(), Array(2).fill([2, { value: '', b: '', c: '', d: '', e: '' }]))
+  t.strictSame(states(), Array(2).fill([1, { value: '', b: '', c: '', d: '', e: '' }]))
   t.strictSame(
     observed.map(({ revision }) => revision),
     [101, 102, 103, 105]

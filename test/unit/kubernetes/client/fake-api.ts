@@ -30,6 +30,7 @@ export interface FakeStoreEvent {
    */
   readonly affectsOwnership: boolean
   readonly text: string
+  readonly deltaText?: string
   readonly object: ApiObject
 }
 
@@ -140,6 +141,7 @@ const ownershipOf = ({ metadata }: ApiObject): object | undefined => {
 interface Watcher {
   readonly sink: Sink<Uint8Array>
   readonly isOwnershipOnly: boolean
+  readonly acceptsDeltas: boolean
   readonly route: Route
   next: number // The index of the next event to send.
 }
@@ -222,6 +224,7 @@ function watch(
     sink,
     route,
     isOwnershipOnly: request.heads === 'tied',
+    acceptsDeltas: request.light === true,
     next: next < 0 ? history.events.length : next
   })
   deliverEvents(state)
@@ -238,7 +241,8 @@ function deliverEvents({ history, watchers }: ServerState, includeLagging = fals
         (watcher.isOwnershipOnly && !event.affectsOwnership)
       )
         continue
-      if (!watcher.sink.push(encoder.encode(event.text))) break
+      const text = watcher.acceptsDeltas ? (event.deltaText ?? event.text) : event.text
+      if (!watcher.sink.push(encoder.encode(text))) break
     }
   }
 }

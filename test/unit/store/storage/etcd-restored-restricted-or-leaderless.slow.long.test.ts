@@ -52,45 +52,22 @@ const runEtcdctl = (...args: string[]): string =>
     stdio: 'pipe'
   })
 
-t.test(
-  'a restarted etcd is used again, but one restored from a backup is rejected even if its revision has caught up',
-  options,
-  async t => {
-    const etcd = await startEtcd(t, 1)
-    const url = await etcd.leader()
-    const [plain, overtaken] = await Promise.all([startStorage(t, etcd.urls), startStorage(t, etcd.urls)])
-    await Promise.all([waitUntilReady(plain), waitUntilReady(overtaken)])
-    await commit(plain, '/registry/kept', '1')
-    const restore = await etcd.backUp(url)
-    await plain.until('the storage responds again', async () => (await plain.ask('revision')).ok)
-    await overtaken.until('the watch opens again', async () => (await overtaken.watch('all', everyKey)).ok)
-    await plain.watch('all', everyKey)
-    const lost = await commit(plain, '/registry/lost', '1')
-    await overtaken.until('the event arrives', async () => eventLinesOf(await overtaken.seen('all')).length > 0)
-    await restore()
-
-    await plain.until(
-      'the storage reports a fatal problem',
-      async () => !(await plain.ask('revision')).ok && factsOf(plain).fatal === true
-    )
-    t.match(
-      factsOf(plain).problem,
-      new RegExp(`went back from ${lost} to ${lost - 1}.*Stop the cluster and start it again`)
-    )
-    t.hasStrict(await plain.ask(...write(put('/registry/a', '1'))), {
-      ok: false,
-      error: { code: 'restored', definite: true }
-    })
-
-    for (const key of ['/other/a', '/other/b']) runEtcdctl('--endpoints', url, 'put', key, '1')
-    t.hasStrict(await overtaken.ask(...write(put('/registry/a', '1'))), {
-      ok: false,
-      error: { code: 'restored', definite: true }
-    })
-    t.match(factsOf(overtaken).problem, new RegExp(`its revision ${lost} has different content now`))
-    t.equal(runEtcdctl('--endpoints', url, 'get', '/registry/a'), '', 'nothing was written')
-  }
-)
+t.test('a restored etcd is used again, and a new watch reaches its lower revisions', options, async t => {
+  const etcd = await startEtcd(t, 1)
+  const storage = await startStorage(t, etcd.urls)
+  await waitUntilReady(storage)
+  const kept = await commit(storage, '/registry/kept', '1')
+  const restore = await etcd.backUp(await etcd.leader())
+  await storage.until('the storage responds again', async () => (await storage.ask('revision')).ok)
+  for (const value of ['1', '2']) await commit(storage, '/registry/lost', value)
+  await storage.ask('revision')
+  await restore()
+  await storage.until('the storage responds again', async () => (await storage.ask('revision')).ok)
+  await storage.watch('all', { ...everyKey, startRevision: kept + 1 })
+  t.equal(await commit(storage, '/registry/new', '1'), kept + 1)
+  await storage.until('the event arrives', async () => eventLinesOf(await storage.seen('all')).length > 0)
+  t.match(eventLinesOf(await storage.seen('all')), [/new/])
+})
 
 t.test("the etcd user needs only read and write access to the cluster's prefix", options, async t => {
   const directory = t.testdir()

@@ -3,7 +3,6 @@
 import t from 'tap'
 import { EtcdTranslator, KeyPrefix } from '../../../../lib/store/etcd-storage/index.js'
 import { type Call, verifyMember } from '../../../../lib/store/etcd-storage/member-verification.js'
-import { ObservedHistory } from '../../../../lib/store/etcd-storage/restore-detection.js'
 import { checkEtcdVersion, hasReliableProgress } from '../../../../lib/store/etcd-storage/supported-versions.js'
 import {
   isMemberFailure,
@@ -137,35 +136,15 @@ t.test(
   }
 )
 
-t.test(
-  'an etcd member is accepted even if it hides its version from non-root users and has compacted the last seen revision',
-  async t => {
-    const history = new ObservedHistory()
-    const kv = { key: '/registry/a', createRevision: 5, modRevision: 5, version: 1, value: new Uint8Array(1), lease: 0 }
-    history.recordWatchResponse({
-      created: false,
-      canceled: false,
-      compactRevision: 0,
-      cancelReason: '',
-      events: [{ type: 0, kv }]
-    })
-    const outcomes = [
-      { ok: false, error: { code: 'PERMISSION_DENIED', detail: 'etcdserver: permission denied', definite: true } },
-      { ok: true, value: { header: { clusterId: 7n, revision: 1_000 }, kvs: [] } },
-      {
-        ok: false,
-        error: {
-          code: 'OUT_OF_RANGE',
-          detail: 'etcdserver: mvcc: required revision has been compacted',
-          definite: true
-        }
-      }
-    ]
-    const call: Call = function* () {
-      return yield { step: 'sleep', clock: 'monotonic', delayMs: 0 }
-    }
-    const flow = verifyMember('e', call, { prefix: new KeyPrefix('/registry'), clusterId: 7n, history })
-    const last = outcomes.reduce((_step, outcome) => flow.next(outcome), flow.next())
-    t.strictSame(last, { done: true, value: { clusterId: 7n, version: '' } })
+t.test('an etcd member is accepted even if it hides its version from non-root users', async t => {
+  const outcomes = [
+    { ok: false, error: { code: 'PERMISSION_DENIED', detail: 'etcdserver: permission denied', definite: true } },
+    { ok: true, value: { header: { clusterId: 7n, revision: 1_000 }, kvs: [] } }
+  ]
+  const call: Call = function* () {
+    return yield { step: 'sleep', clock: 'monotonic', delayMs: 0 }
   }
-)
+  const flow = verifyMember('e', call, { prefix: new KeyPrefix('/registry'), clusterId: 7n })
+  const last = outcomes.reduce((_step, outcome) => flow.next(outcome), flow.next())
+  t.strictSame(last, { done: true, value: { clusterId: 7n, version: '' } })
+})

@@ -2,18 +2,20 @@
 //
 // No event is lost or repeated when the watch stream ends, its member dies or the network is partitioned. The stream is
 // reopened on another member, after the last applied revision. If that revision has been compacted, the cache is
-// reloaded and its watchers are notified. If the store has been restored from a backup, the watchers are notified and
-// the cache stops serving.
+// reloaded and its watchers are notified.
+//
+// As upstream, the cache keeps what a restore has removed from the store, and its watch waits silently for revisions
+// that the store has not reached again.
 //
 // As upstream, the cache has no events from before it was loaded, so a watch from an earlier revision expires. If the
 // store does not respond for half a minute, all watches end, and the cache is loaded again once the store is back.
 
-import { type DeferredReply, type Failure, type Flow, reject, sleep } from '../../../../runtime/actor/index.js'
+import { type DeferredReply, type Flow, reject, sleep } from '../../../../runtime/actor/index.js'
 import { addToMultimap } from '../../../../runtime/std/index.js'
-import { formatRestoredMessage } from '../../../../store/storage/index.js'
 import type { CacheRevision } from '../../context/actor-protocol.js'
 import { registryRoot } from '../../resources/catalogue.js'
 import type { StoreClient } from '../store-client.js'
+import { LastEvent } from './last-event.js'
 import { type CachedObject, type CacheEvent, type Cacher, prefixEnd, type WatchCache } from './watch-cache.js'
 
 const registryRange = { key: registryRoot, end: prefixEnd(registryRoot) }
@@ -55,10 +57,7 @@ export interface ReflectorCallbacks {
   onChanged(changes: ReadonlyMap<Cacher, readonly CacheEvent[]>): void
   /** Reports how many bytes the initial load has read so far. It is not called if the load has only one page. */
   onLoadProgress?(bytes: number): void
-  /**
-   * Called when the cache has been loaded, or when the store is found to have been restored from a backup. If
-   * `isReload` is true, events may have been missed, so open watches must end.
-   */
+  /** Called when the cache has been loaded. After a reload, events may have been missed, so open watches must end. */
   onLoaded(isReload: boolean): void
   /**
    * Called when the store has not responded for a long time. Open watches must end, so that clients can try another
@@ -82,6 +81,7 @@ export class CacheReflector {
   }[] = []
   #knownRevision = 0 // The latest revision that the store has reported.
   #needsReload = false
+  readonly #lastEvent = new LastEvent()
 
   constructor(cache: WatchCache, store: StoreClient, callbacks: ReflectorCallbacks) {
     this.#cache = cache
@@ -90,7 +90,7 @@ export class CacheReflector {
   }
 
   get ready(): boolean {
-    return this.#cache.revision > 0 && this.#store.restored === undefined
+    return this.#cache.revision > 0
   }
 
   start(): void {
@@ -123,8 +123,6 @@ export class CacheReflector {
   awaitRevision(revision: number, deferredReply: DeferredReply<CacheRevision>): void {
     if (this.ready && this.#cache.revision >= revision)
       return this.#callbacks.answer(deferredReply, { revision: this.#cache.revision })
-    if (this.#store.restored !== undefined)
-      return this.#callbacks.answer(deferredReply, reject('restored', this.#store.restored.detail))
     this.#revisionWaiters.push({ revision, deferredReply, untilMs: this.#callbacks.nowMs + revisionTimeoutMs })
   }
 
@@ -136,36 +134,28 @@ export class CacheReflector {
     const outcome = yield* this.#store.revision(deadlineMs, this.#freshnessPrefix)
     this.#isReadingRevision = false
     if (outcome.ok) {
-      this.#detectRestore(outcome.value.revision, cachedRevision)
+      if (outcome.value.revision < cachedRevision) this.#markDiverged()
       this.#knownRevision = Math.max(this.#knownRevision, outcome.value.revision)
       for (const deferredReply of waiters) this.awaitRevision(outcome.value.revision, deferredReply)
       return
     }
-    this.#handleRestore(outcome.error)
     const code = this.#callbacks.nowMs < deadlineMs ? 'store' : 'timeout'
-    const rejection = reject(outcome.error.code === 'restored' ? 'restored' : code, outcome.error.detail)
+    const rejection = reject(code, outcome.error.detail)
     for (const deferredReply of waiters) this.#callbacks.answer(deferredReply, rejection)
   }
 
-  /** The etcd storage actor normally detects a restore first, unless it has restarted in the meantime. */
-  #detectRestore(storeRevision: number, cachedRevision: number): void {
-    if (storeRevision >= cachedRevision || !this.#store.hasSingleEndpoint) return
-    this.#handleRestore(
-      reject('restored', formatRestoredMessage(`its revision went back from ${cachedRevision} to ${storeRevision}`))
-    )
+  *#checkLastEvent(): Flow<void> {
+    const deadlineMs = this.#callbacks.nowMs + probeTimeoutMs
+    if (yield* this.#lastEvent.isUndoneIn(this.#store, deadlineMs)) this.#markDiverged()
   }
 
-  #handleRestore({ code, definite, detail }: Failure): void {
-    if (code !== 'restored' || this.#store.restored !== undefined) return
-    this.#store.restored = { code, definite, detail }
-    this.#callbacks.log('the store has gone back: nothing is served any more', { reason: detail })
-    this.#callbacks.onLoaded(true)
-    for (const { deferredReply } of this.#revisionWaiters.splice(0))
-      this.#callbacks.answer(deferredReply, reject(code, detail))
+  #markDiverged(): void {
+    if (!this.#cache.hasDiverged) this.#callbacks.log('the store has lost revisions that the watch cache has')
+    this.#cache.hasDiverged = true
   }
 
   *#monitorStore(): Flow<void> {
-    while (this.#store.restored === undefined) {
+    for (;;) {
       const { revision } = this.#cache
       this.#cache.ages.observe(revision, this.#callbacks.nowMs)
       yield* sleep('monotonic', silenceMs)
@@ -183,6 +173,7 @@ export class CacheReflector {
       const deadlineMs = this.#callbacks.nowMs + probeTimeoutMs
       const outcome = yield* this.#store.revision(deadlineMs)
       if (outcome.ok) this.#knownRevision = Math.max(this.#knownRevision, outcome.value.revision)
+      if (outcome.ok && outcome.value.revision < revision) this.#markDiverged()
       // A failure before the deadline is a response too.
       if (outcome.ok || this.#callbacks.nowMs < deadlineMs) break
     }
@@ -197,9 +188,8 @@ export class CacheReflector {
 
   *#listAndWatch(): Flow<void> {
     for (;;) {
-      while (this.#store.restored === undefined && !(yield* this.#load())) yield* sleep('monotonic', reopenDelayMs)
+      while (!(yield* this.#load())) yield* sleep('monotonic', reopenDelayMs)
       yield* this.#watch()
-      if (this.#store.restored !== undefined) return
       this.#callbacks.log(
         `watch cache is loaded anew: ${this.#reloadReason ?? 'the store compacted what it had not seen'}`
       )
@@ -210,16 +200,14 @@ export class CacheReflector {
   /** Returns false if the load failed. */
   *#load(): Flow<boolean> {
     const current = yield* this.#store.revision(this.#callbacks.nowMs + loadTimeoutMs)
-    if (!current.ok) {
-      this.#handleRestore(current.error)
-      return false
-    }
+    if (!current.ok) return false
     const { revision } = current.value
-    this.#detectRestore(revision, this.#cache.revision)
     const state = yield* this.#read(revision)
     if (typeof state === 'string') return false
     const isReload = this.#cache.revision > 0
     this.#cache.reset(state, revision)
+    this.#lastEvent.clear()
+    this.#knownRevision = revision
     this.#callbacks.onLoaded(isReload)
     this.#wakeWaiters()
     return true
@@ -244,23 +232,28 @@ export class CacheReflector {
 
   /** Watches the store, and returns when the cache must be reloaded, for example after a compaction. */
   *#watch(): Flow<void> {
-    while (this.#store.restored === undefined && this.#reloadReason === undefined) {
+    let failedOpens = 0
+    while (this.#reloadReason === undefined) {
       const store = this.#store.current
       const startRevision = this.#cache.revision + 1
       const request = { ...everyKey, startRevision, packed: true } as const
       const opened = yield* this.#store.connectionTo(store).open(openTimeoutMs, 'watch', request, watchWindow)
       if (!opened.ok) {
         if (opened.error.code === 'compacted') return
-        this.#handleRestore(opened.error)
+        failedOpens++
         this.#store.failOver(store)
         yield* sleep('monotonic', reopenDelayMs)
         continue
       }
+      // A restore stops all members.
+      if (failedOpens >= this.#store.memberCount) yield* this.#checkLastEvent()
+      failedOpens = 0
       const source = opened.value
       for (;;) {
         const batch = yield* source.next(idleMs)
-        if (this.#reloadReason !== undefined || this.#store.restored !== undefined) return source.close()
+        if (this.#reloadReason !== undefined) return source.close()
         if (batch.kind === 'items') {
+          this.#lastEvent.observe(batch.items)
           this.#apply(yield* this.#store.decryptBatches(batch.items))
           if (this.#store.current === store) continue
           // A request to this member has timed out, so the watch moves to the next one.

@@ -1,6 +1,7 @@
 // The watch cache holds every object in the store at one revision, and the recent events of each kind.
 //
-// Its objects and histories match the store exactly at `revision`, and each event appears once and in order.
+// Unless the store has been restored, its objects and histories match the store exactly at `revision`, and each event
+// appears once and in order.
 // `reflector.ts` keeps it up to date. Each cacher's history covers at least 75 s (history-capacity.ts), unless it
 // exceeds `historyBytesMax`, or all histories together exceed `allHistoryBytesMax`.
 //
@@ -260,6 +261,8 @@ export class WatchCache {
   revision = 0
   /** When the store was given up as unresponsive, on the monotonic clock. Loading the cache again clears this. */
   staleSinceMs: number | undefined
+  /** Whether the cache has changes that a restore has removed from the store. Loading the cache again clears this. */
+  hasDiverged = false
   /** When the cache reached its revisions, on the monotonic clock. */
   readonly ages = new RevisionAges()
   /** The keys under `/registry/ranges/`, which represent allocated IP addresses and ports. */
@@ -349,6 +352,7 @@ export class WatchCache {
     }
     this.revision = revision
     this.staleSinceMs = undefined
+    this.hasDiverged = false
   }
 
   /**
