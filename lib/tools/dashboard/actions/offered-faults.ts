@@ -8,14 +8,14 @@ import { catalogue, type FaultKind } from '../../../faults/index.js'
  */
 export type FaultTargetKind = 'machine' | 'member' | 'node' | 'pod' | 'api'
 
-function canTarget({ targetType, random }: FaultKind, targetKind: FaultTargetKind): boolean {
+function canTarget({ targetType, random, takesControlPlane }: FaultKind, targetKind: FaultTargetKind): boolean {
   if (targetType === 'component') return false // The forms target machines and pods.
   if (targetType === 'apiserver') return targetKind === 'api'
   if (random?.role === 'store') return targetKind === 'member'
   if (targetKind === 'pod') return targetType.includes('pod')
   if (targetKind === 'api') return targetType.includes('nothing')
   return targetType === 'node'
-    ? targetKind === 'node'
+    ? targetKind === 'node' || takesControlPlane === true
     : targetType !== 'pod' && targetType !== 'future pod' && !targetType.includes('nothing')
 }
 

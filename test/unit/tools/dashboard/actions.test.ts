@@ -65,7 +65,7 @@ t.test('every fault in the catalogue is offered, and only for targets that it ca
       ['kill', 'cut', 'shutdown', 'crash'].filter(name => faultNamesFor(targetKind).includes(name))
     ),
     [
-      ['kill', 'cut'],
+      ['kill', 'cut', 'shutdown'],
       ['kill', 'cut', 'shutdown'],
       ['kill', 'crash']
     ]

@@ -155,7 +155,7 @@ function suggestTargets({ history }: DashboardState, kind: FaultKind): string[] 
   const actors = history
     .actorsAt(us)
     .filter(({ address, actor }) => !isOutsideCluster(machineOf(address)) && actor !== 'container')
-  const role = targetType === 'node' ? 'kubelet' : kind.random?.role
+  const role = targetType === 'node' && kind.takesControlPlane !== true ? 'kubelet' : kind.random?.role
   const machines = actors
     .filter(({ actor }) => role === undefined || actor === role)
     .map(({ address }) => machineOf(address))
