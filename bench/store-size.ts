@@ -10,7 +10,12 @@ import { runInNewContext } from 'node:vm'
 import { ClusterRuntime } from '../lib/hosts/threads/index.js'
 import type { Ref } from '../lib/runtime/actor/index.js'
 import { Journal, syncedBytes } from '../lib/runtime/threads/index.js'
-import { createRestoredMember, encodeSnapshot, type StoreMemberProtocol } from '../lib/store/member/index.js'
+import {
+  createRestoredMember,
+  encodeSnapshot,
+  headerOfNewCluster,
+  type StoreMemberProtocol
+} from '../lib/store/member/index.js'
 import { CommandWriter, Mvcc } from '../lib/store/mvcc/index.js'
 import { type WalEntry, WalWriter } from '../lib/store/wal/index.js'
 import type { Measurement, Scenario } from './scenario.js'
@@ -131,7 +136,7 @@ const measureStartWithManyKeys = (): Promise<Measurement[]> =>
     collectGarbage()
     const after = process.memoryUsage()
     const bytes = after.heapUsed + after.arrayBuffers - before.heapUsed - before.arrayBuffers
-    const { pieces, fileName, log } = createRestoredMember(clusterId, [member], member, state)
+    const { pieces, fileName, log } = createRestoredMember(headerOfNewCluster(clusterId, [member]), member, state)
     const journal = journalOf(dataDir)
     const fileBytes = writeFile(journal, fileName, pieces)
     journal.append(log.bytes, log.sequence)

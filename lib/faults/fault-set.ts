@@ -3,6 +3,7 @@
 
 import { type Fault, faultKindOf } from './catalogue.js'
 import { emptyConditions, type FaultConditions } from './combined-fault-effects.js'
+import { addEffect, type PlacedComponent } from './down-and-paused-actors.js'
 import type { AffectedTargets, ResolvedFault } from './fault-kind-definition.js'
 import { hasNoTargets, healableUnitsOf } from './targets-left-after-healing.js'
 
@@ -22,6 +23,8 @@ export interface ActiveFault extends ResolvedFault {
 
 export class FaultSet {
   readonly #faults = new Map<string, ActiveFault>()
+  /** The components that an operation keeps down. That is no fault, so nobody can heal it. */
+  stoppedComponents: readonly PlacedComponent[] = []
 
   /** All active faults, oldest first. */
   get all(): readonly ActiveFault[] {
@@ -31,6 +34,7 @@ export class FaultSet {
   get conditions(): FaultConditions {
     const conditions = emptyConditions()
     for (const active of this.#faults.values()) faultKindOf(active.fault).addConditions?.(conditions, active)
+    addEffect(conditions.parts, this.stoppedComponents, 'isDown')
     return conditions
   }
 

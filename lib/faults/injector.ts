@@ -163,6 +163,27 @@ export class Injector {
     yield* this.#perform([{ act: 'kill', target: machine, power: false, stayDown: true }], cause)
   }
 
+  /** Returns the components with this role, whether or not they run. */
+  *addressesOf(role: string): FaultSteps<string[]> {
+    const { parts } = yield* awaitResult(this.#host.topology({ pods: false }))
+    return parts.filter(part => part.role === role && part.standing !== 'removed').map(({ address }) => address)
+  }
+
+  /** Kills components for the operation with this ID, and keeps them down until `startComponents`. */
+  *stopComponents(addresses: readonly string[], id: string): FaultSteps<void> {
+    const { parts } = yield* awaitResult(this.#host.topology({ pods: false }))
+    this.#faults.stoppedComponents = actorsIn(addresses, parts)
+    yield* this.#applyConditions()
+    const actions = addresses.map((target): HostAction => ({ act: 'kill', target, power: false, stayDown: true }))
+    yield* awaitAll(actions.map(action => this.#host.perform(action, id)))
+  }
+
+  /** A component that a fault also keeps down stays down. */
+  *startComponents(): FaultSteps<void> {
+    this.#faults.stoppedComponents = []
+    yield* this.#applyConditions()
+  }
+
   /** The host calls this when it removes a node. A flood loses its client there, and ends with its last one. */
   *removeClientsOn(node: string): FaultSteps<void> {
     if (!this.#faults.all.some(({ hit }) => hit.clients?.includes(node))) return

@@ -113,13 +113,22 @@ const stepKinds = [
     continueOnFailure: described('Runs the later steps even if this one fails.', { type: 'boolean' })
   },
   {
-    store: described('Changes the members of the store, as `kabuki store` does.', {
+    store: described('Saves or restores the store or changes its members, as `kabuki store` does.', {
       anyOf: [
         object({ add: member, learner: { type: 'boolean' } }, ['add']),
         object({ remove: member }, ['remove']),
         object(
           { replace: { anyOf: [members, object({ remove: members, add: { anyOf: [members, integer(0, 7)] } })] } },
           ['replace']
+        ),
+        object({ save: text('A name for the backup.') }, ['save']),
+        object(
+          {
+            restore: text('The name of a backup that an earlier step has saved.'),
+            bumpRevision: integer(0, 1_000_000_000_000),
+            markCompacted: { type: 'boolean' }
+          },
+          ['restore']
         )
       ]
     }),

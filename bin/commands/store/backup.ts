@@ -1,9 +1,23 @@
-// `kabuki store save` writes a cluster's state to a file, and `restore` creates a new cluster from such a file.
+// `kabuki store save` writes a cluster's state to a file, and `restore` creates a new cluster from such a file or puts
+// it under a running one.
 
+import * as path from 'node:path'
 import { kabukiCommand, restoreBackup, saveBackup } from '../../../lib/hosts/threads/index.js'
+import { checkBump, type RestoreSummary } from '../../../lib/store/operations/index.js'
 import { writeError } from '../../output.js'
 import { type CommandOptions, callCluster, printResult } from '../control-client.js'
+import { complete } from './operation-requests.js'
 
+export interface RestoreOptions extends CommandOptions {
+  readonly stores: number
+  readonly live?: boolean
+  readonly bumpRevision?: number
+  readonly markCompacted?: boolean
+}
+
+const restoreTimeoutMs = 30 * 60_000
+const staleCacheWarning =
+  'The revision went back, so caches keep what the restore has removed.\nThey list again after a restore with --bump-revision and --mark-compacted.'
 const volumesWarning = 'A backup contains PersistentVolumeClaim objects, but not the files in volumes.'
 
 export async function saveStore(
@@ -18,12 +32,34 @@ export async function saveStore(
   printResult(options, { ...saved, warnings }, [message, ...warnings].join('\n'))
 }
 
-export async function restoreStore(file: string, options: CommandOptions & { readonly stores: number }): Promise<void> {
-  const { dataDir, stores } = options
-  const restored = await restoreBackup(file, dataDir, stores, progressPrinter(options))
+export async function restoreStore(file: string, options: RestoreOptions): Promise<void> {
+  const { dataDir, stores, bumpRevision: bump = 0, markCompacted = false } = options
+  const problem = checkBump(bump, markCompacted, ['--bump-revision', '--mark-compacted'])
+  if (problem !== undefined) throw new Error(problem)
+  if (options.live === true) return restoreLive(file, bump, options)
+  const restored = await restoreBackup(file, { dataDir, stores, bump, onProgress: progressPrinter(options) })
   const start = kabukiCommand(stores === 3 ? 'up' : `up --stores ${stores}`, dataDir)
   const message = `restored revision ${restored.revision} as cluster ${restored.clusterId}; \`${start}\` starts it`
   printResult(options, { ...restored, warnings: [volumesWarning] }, `${message}\n${volumesWarning}`)
+}
+
+async function restoreLive(file: string, bumpRevision: number, options: CommandOptions): Promise<void> {
+  const operation = { action: 'restore', backup: path.resolve(file), isFile: true, bumpRevision } as const
+  const restored = (await complete(operation, options, restoreTimeoutMs)).restored as RestoreSummary
+  const { backupRevision, revision, previousRevision, previousFile, previousDisks, heldMembers = [] } = restored
+  const warnings = [
+    ...(revision < (previousRevision ?? 0) ? [staleCacheWarning] : []),
+    ...(heldMembers.length === 0 ? [] : [`A fault still keeps these members down: ${heldMembers.join(', ')}.`]),
+    volumesWarning
+  ]
+  const lines = [
+    `restored revision ${backupRevision}${revision === backupRevision ? '' : ` as ${revision}`} under the running cluster`,
+    ...(previousFile === undefined
+      ? []
+      : [`saved revision ${previousRevision} from before it in`, `  ${previousFile}`]),
+    ...(previousDisks === undefined ? [] : ["kept the members' damaged files in", `  ${previousDisks}`])
+  ]
+  printResult(options, { ...restored, warnings }, [...lines, ...warnings].join('\n'))
 }
 
 function progressPrinter({ output }: CommandOptions): (text: string) => void {

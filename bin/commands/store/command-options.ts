@@ -1,10 +1,12 @@
 // Defines the subcommands of `kabuki store`.
 
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import type { MembersParams } from '../../../lib/hosts/threads/index.js'
+import { bumpRevisionMax } from '../../../lib/store/operations/index.js'
 import {
   dataDirOption,
   durationOption,
+  integerParser,
   outputOption,
   parseFilePath,
   parseMemberAddress,
@@ -62,10 +64,17 @@ export function define(store: Command): void {
     .action(async (file, options) => (await import('./backup.js')).saveStore(file, options))
   store
     .command('restore')
-    .description('create a new cluster’s data directory from a backup; revisions continue from the backup')
+    .description('create a new cluster’s data directory from a backup, or restore it under a running cluster')
     .argument('<file>', 'a file from `store save` or `etcdctl snapshot save`', parseFilePath)
     .addOption(dataDirOption())
     .option('--stores <n>', 'number of members in the new store; must be odd', parseOddCount, 3)
+    .addOption(
+      new Option('--live', 'replace the running store’s data, after saving it; all else keeps running').conflicts(
+        'stores'
+      )
+    )
+    .option('--bump-revision <n>', 'raise the backup’s revision by this much', integerParser(0, bumpRevisionMax))
+    .option('--mark-compacted', 'with --bump-revision: end all earlier watches, so that clients list again')
     .addOption(outputOption())
     .action(async (file, options) => (await import('./backup.js')).restoreStore(file, options))
 }

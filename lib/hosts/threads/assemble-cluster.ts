@@ -27,6 +27,7 @@ import {
   withServiceRange
 } from './address-configuration.js'
 import { checkAllowedPorts } from './allowed-host-ports.js'
+import { finishRestore } from './backup/staged-restore.js'
 import { catalogUrl, monitoredCatalogUrl, workerUrl } from './bundle-urls.js'
 import { checkVersionedSettings } from './check-settings-against-kubernetes-version.js'
 import { type ClusterOptions, pickConfigOptions } from './cluster-options.js'
@@ -119,6 +120,7 @@ export async function assembleCluster(
   const progress = options.onProgress ?? (() => undefined)
   reportAddressFallbacks(resources, options, progress)
   await checkAdvertised(config, port)
+  finishRestore(dataDir)
   const onDisk = readStoredCluster(dataDir, config.etcd === undefined ? config.stores : 0)
   const { kubernetesVersion: previousVersion = defaultVersion, isNew } = onDisk.facts
   if (isNew !== true && previousVersion !== config.kubernetesVersion)

@@ -239,6 +239,19 @@ export interface ComponentEntry {
   readonly causes?: readonly Cause[] | undefined
 }
 
+/** The store's data has been replaced with a backup. The writes after the backup are lost, and revisions may repeat. */
+export interface RestoreEntry {
+  readonly type: 'restore'
+  /** The ID of the operation, which is recorded as a fault. */
+  readonly id: string
+  readonly backupRevision: number
+  /** The Raft term in which the backup was taken. It is absent if the backup is from another cluster. */
+  readonly backupTerm?: number | undefined
+  /** The revision and the term from which the store goes on. The term is higher than any before. */
+  readonly revision: number
+  readonly term: number
+}
+
 export interface FaultStrength {
   /** The longest time that is added to a message or a sync, or by which timers fire early. */
   readonly delayMs: number
@@ -279,6 +292,7 @@ export type HistoryEntry =
   | FaultEntry
   | ActionEntry
   | ComponentEntry
+  | RestoreEntry
   | FaultHitEntry
   | StallEntry
   | DropEntry

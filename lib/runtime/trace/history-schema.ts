@@ -94,6 +94,13 @@ const entryChecks: Readonly<Record<HistoryEntry['type'], Check>> = {
   }),
   action: shape({ id: isText, action: isText, text: isText, targets: isTexts, failure: isOptionalText }),
   component: shape({ component: isText, event: isText, reason: isOptionalText, causes: optional(isCauses) }),
+  restore: shape({
+    id: isText,
+    backupRevision: isNumber,
+    backupTerm: optional(isNumber),
+    revision: isNumber,
+    term: isNumber
+  }),
   hit: shape({ id: isText, client: isText }),
   stall: shape({ client: isText, resource: isText, causes: isCauses }),
   drop: shape({ to: isText })

@@ -19,6 +19,7 @@ export type {
   HistoryTier,
   HoldEntry,
   RequestCause,
+  RestoreEntry,
   ServiceCause,
   SilenceCause,
   StallEntry,

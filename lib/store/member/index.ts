@@ -15,8 +15,15 @@ export { createMember, type Member } from './member.js'
 export { leaveCluster, removedReason } from './membership/removal.js'
 export { planReplacement, type Replacement } from './membership/replacement.js'
 export type { StoreMemberProtocol, StoreMembers, StoreReplacement, StoreStatus } from './protocol.js'
-export { createRestoredMember, readSnapshotChunks, readStoppedStore, type StoppedDisk } from './recovery/backup.js'
+export { readSnapshotChunks, readStoppedStore, type StoppedDisk, type StoppedStore } from './recovery/backup.js'
 export { recoverMember } from './recovery/recover.js'
+export {
+  bumpRevision,
+  createRestoredMember,
+  headerAfter,
+  headerOfNewCluster,
+  type RestoredMember
+} from './recovery/restored-member.js'
 export { notLeader, recovering } from './rejections.js'
 export {
   encodeSnapshot,

@@ -20,9 +20,32 @@ export type MemberOperation =
   | { readonly action: 'promote' | 'remove' | 'move-leader'; readonly address: string }
   | ReplaceOperation
 
-export type StoreOperation = MemberOperation
+export interface RestoreOperation {
+  readonly action: 'restore'
+  /** The name under which the backup was saved, or the path of its file. */
+  readonly backup: string
+  readonly isFile?: boolean | undefined
+  /** If this is not 0, the backup's revision is raised by it and marked as compacted. */
+  readonly bumpRevision: number
+  /** Set in a request that asks about a restore that has begun. */
+  readonly hasBegun?: boolean | undefined
+}
 
-/** A replacement can take minutes, so its caller repeats the request until the result has no `remainder`. */
+export type StoreOperation = MemberOperation | RestoreOperation | { readonly action: 'save'; readonly backup: string }
+
+export interface RestoreSummary {
+  readonly backupRevision: number
+  readonly revision: number
+  /** The revision that the store had, and the file with that state. They are absent if no member was readable. */
+  readonly previousRevision?: number | undefined
+  readonly previousFile?: string | undefined
+  /** The folder with the members' old files, which are kept if some were lost or damaged. */
+  readonly previousDisks?: string | undefined
+  /** The members that have not started again, because a fault keeps them down. */
+  readonly heldMembers?: readonly string[]
+}
+
+/** An operation can take minutes, so its caller repeats the request until the result has no `remainder`. */
 export interface Remainder {
   readonly operation: StoreOperation
   /** What the operation is waiting for. */
@@ -32,11 +55,29 @@ export interface Remainder {
 }
 
 export type StoreOperationResult =
-  | { readonly ok: true; readonly members: StoreMembers['members']; readonly remainder?: Remainder }
+  | {
+      readonly ok: true
+      /** A backup and a restore do not list the members. */
+      readonly members?: StoreMembers['members']
+      readonly restored?: RestoreSummary
+      readonly remainder?: Remainder
+    }
   | { readonly ok: false; readonly error: string }
 
 /** etcd recommends no more than seven members. */
 export const newMembersMax = 7
+/** etcd's documentation suggests a thousandth of this. A resource version has room for 15 digits. */
+export const bumpRevisionMax = 1_000_000_000_000
+
+/** As with etcdutl, a bump needs the mark and the mark needs a bump. Returns the problem, if there is one. */
+export function checkBump(
+  amount: number,
+  isMarked: boolean,
+  [bump, mark]: readonly [string, string]
+): string | undefined {
+  if (amount > 0 && !isMarked) return `${bump} needs ${mark}, which makes the clients list again`
+  return amount === 0 && isMarked ? `${mark} needs ${bump}, such as 1000000000` : undefined
+}
 
 /** A member can be named by its machine. */
 export const toMemberAddress = (name: string): string => (name.includes('/') ? name : `${name}/store`)
@@ -47,6 +88,11 @@ export function formatStoreOperation(operation: StoreOperation): string {
 }
 
 function argumentsOf(operation: StoreOperation): string[] {
+  if (operation.action === 'save') return [operation.backup]
+  if (operation.action === 'restore') {
+    const { backup, bumpRevision } = operation
+    return [backup, '--live', ...(bumpRevision === 0 ? [] : [`--bump-revision ${bumpRevision} --mark-compacted`])]
+  }
   if (operation.action === 'replace') {
     const { add, remove } = operation
     const added = typeof add === 'object' ? add.join(',') || 0 : add

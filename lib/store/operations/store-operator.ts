@@ -1,12 +1,12 @@
-// Lists and changes the members of a running store through its leader, and records each change in the history. A host
-// runs these flows on a machine that faults do not affect. Each one ends within 20 s.
+// Saves a running store, lists and changes its members through its leader, and records each operation in the history. A
+// host runs these flows on a machine that faults do not affect. A change of the members ends within 20 s.
 
 import { ask, type Flow, type Outcome, type Ref, sleep } from '../../runtime/actor/index.js'
-import type { ActionEntry, FaultEntry } from '../../runtime/trace/index.js'
 import type { Replacement, StoreMemberProtocol, StoreMembers } from '../member/index.js'
+import { Backups } from './backups.js'
 import { chooseNewMembers, nextAddress } from './new-members.js'
 import type { MemberOperation, ReplaceOperation, StoreOperationResult } from './operation.js'
-import { OperationHistory } from './operation-history.js'
+import { type OperationEntry, OperationHistory } from './operation-history.js'
 import {
   adviceToResume,
   describeFailure,
@@ -24,7 +24,7 @@ export interface OperatedStore {
   claimsToLead(address: string): boolean
   /** Receives the addresses that the store has removed so far. */
   onRemoved?(addresses: readonly string[]): void
-  readonly record: (entry: FaultEntry | ActionEntry) => void
+  readonly record: (entry: OperationEntry) => void
 }
 
 type MemberRef = Ref<StoreMemberProtocol>
@@ -48,6 +48,7 @@ const noMemberRuns = { code: 'unreachable', detail: 'no member of the store is r
 
 export class StoreOperator {
   readonly history: OperationHistory
+  readonly backups = new Backups()
   readonly #store: OperatedStore
 
   constructor(store: OperatedStore) {
@@ -57,6 +58,15 @@ export class StoreOperator {
 
   *listMembers(): Flow<StoreOperationResult> {
     return toResult(yield* this.#list())
+  }
+
+  *save(name: string): Flow<StoreOperationResult> {
+    const summary = { action: 'save', text: `You save the store as the backup ${name}`, targets: [] }
+    const id = this.history.begin(summary)
+    const problem = yield* this.backups.save(name, this.#store.runningMembers())
+    if (problem === undefined) return { ok: true }
+    this.history.fail(id, summary, problem)
+    return failure(problem)
   }
 
   *changeMembers(operation: MemberOperation): Flow<StoreOperationResult> {

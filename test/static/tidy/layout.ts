@@ -147,7 +147,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/store/auth': { imports: ['lib/runtime/std'] },
   'lib/store/mvcc': { imports: ['lib/runtime/std', 'lib/store/auth'], packages: ['sorted-btree'] },
   'lib/store/member': { imports: [...ports, ...of('store', 'storage raft wal auth mvcc')] },
-  'lib/store/operations': { imports: ['lib/runtime/actor'], types: ['lib/runtime/trace', 'lib/store/member'] },
+  'lib/store/operations': { imports: ['lib/runtime/actor', 'lib/store/member'], types: ['lib/runtime/trace'] },
   'lib/store/etcd': { imports: [...ports, 'lib/runtime/protobuf', ...state] },
   'lib/store/etcd-storage': { imports: [...ports, 'lib/runtime/protobuf', 'lib/store/storage'] },
 
@@ -710,7 +710,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/hosts/simulator/experiment': {
     imports: [
-      'lib/store/operations',
+      ...of('store', 'operations member'),
       'lib/kubernetes/container-environment',
       'lib/kubernetes/volumes',
       'lib/kubernetes/network',
@@ -730,6 +730,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/tools/dashboard/actions',
       'lib/runtime/sim',
       'lib/io/sockets',
+      'lib/store/storage',
       'lib/runtime/trace',
       ...of('kubernetes', 'object kinds')
     ]
@@ -811,7 +812,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'actors'
     ],
     parts:
-      'format-shell-command bundle-urls socket-lock loopback-ranges free-port data-dir added-controllers saved-host-program-images read-cluster-metadata reserve-directory-addresses-and-ports pki cluster-options members start root-api-client faults control kabuki-api-objects backup'.split(
+      'format-shell-command bundle-urls socket-lock loopback-ranges free-port data-dir added-controllers saved-host-program-images read-cluster-metadata reserve-directory-addresses-and-ports pki cluster-options members start root-api-client faults backup control kabuki-api-objects'.split(
         ' '
       ),
     partsShareTypes: true, // The handlers of the control socket import the types that they need from any part.

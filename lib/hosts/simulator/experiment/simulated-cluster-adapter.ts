@@ -165,7 +165,7 @@ export class SimulatedHost implements ExperimentHost {
         ? { observer: { ...observing, record: handleRecord, message: handleMessage } }
         : { onMessage: handleMessage })
     })
-    this.#storeOperations = new SimulatedStoreOperations(this.cluster)
+    this.#storeOperations = new SimulatedStoreOperations(this.cluster, this.objectRecorder)
     const proberArgs = proberArgsOf(machines)
     const podPrefixes = proberArgs?.podPrefixes ?? {}
     const nodes = new NodeStates(this.cluster, Object.keys(podPrefixes))

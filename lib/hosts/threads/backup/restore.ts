@@ -5,27 +5,35 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { nanoid } from 'nanoid'
 import { upgradeError } from '../../../kubernetes/feature-gates/index.js'
-import { Journal, markFileOf, syncedBytes } from '../../../runtime/threads/index.js'
 import {
+  bumpRevision,
   createRestoredMember,
-  isSnapshotError,
-  readSnapshotChunks,
+  headerOfNewCluster,
   type SnapshotContent
 } from '../../../store/member/index.js'
 import { holdDataDir, writeFacts } from '../data-dir.js'
 import { initialMembersOf } from '../read-cluster-metadata.js'
 import { latestWriteMsOf } from './latest-time.js'
-import { backupChunkBytes, readFileChunks, summarizeSnapshot } from './snapshot-file.js'
+import { writeMember } from './member-files.js'
+import { readBackup, summarizeSnapshot } from './snapshot-file.js'
 
 type Mvcc = SnapshotContent['mvcc']
 
-export async function restoreBackup(file: string, dataDir: string, stores: number, onProgress: (text: string) => void) {
+interface RestoreOptions {
+  readonly dataDir: string
+  readonly stores: number
+  readonly bump: number
+  onProgress(text: string): void
+}
+
+export async function restoreBackup(file: string, { dataDir, stores, bump, onProgress }: RestoreOptions) {
   const existing = ['cluster.json', 'disks', 'marks'].find(name => fs.existsSync(path.join(dataDir, name)))
   if (existing !== undefined)
-    throw new Error(`${dataDir} already holds a cluster (${existing}): choose a new or empty directory`)
-  if (!fs.statSync(file).isFile()) throw new Error(`${file} is not a backup from \`kabuki store save\``)
-  const content = readSnapshotChunks(readFileChunks(file))
-  if (isSnapshotError(content)) throw new Error(`${file} cannot be restored: ${content.reason}`)
+    throw new Error(
+      `${dataDir} already holds a cluster (${existing}): choose a new or empty directory, or restore under the running cluster with --live`
+    )
+  const content = readBackup(file)
+  bumpRevision(content.mvcc, bump)
   const { clusterId: from, revision, keys, kubernetesVersion } = summarizeSnapshot(content)
   const problem = upgradeError(kubernetesVersion, kubernetesVersion)
   if (problem !== undefined) throw new Error(`${file} ${problem}`)
@@ -34,7 +42,7 @@ export async function restoreBackup(file: string, dataDir: string, stores: numbe
   const clusterId = nanoid(12)
   const members = initialMembersOf(stores)
   for (const member of members) {
-    writeMember(dataDir, member, createRestoredMember(clusterId, members, member, content.mvcc))
+    writeMember(dataDir, member, createRestoredMember(headerOfNewCluster(clusterId, members), member, content.mvcc))
     onProgress(`wrote ${member}`)
   }
   const addresses = addressesOf(content.mvcc)
@@ -45,30 +53,6 @@ export async function restoreBackup(file: string, dataDir: string, stores: numbe
   writeFacts(dataDir, { id: clusterId, clockOffsetMs: 0, clusterMs, stores, kubernetesVersion })
   await release()
   return { dataDir: path.resolve(dataDir), clusterId, stores, revision, keys, from, kubernetesVersion }
-}
-
-function writeMember(
-  dataDir: string,
-  member: string,
-  { fileName, pieces, log }: ReturnType<typeof createRestoredMember>
-): void {
-  const journal = new Journal(
-    path.join(dataDir, 'disks', member),
-    new SharedArrayBuffer(syncedBytes),
-    markFileOf(dataDir, member)
-  )
-  journal.beginFile(fileName)
-  let offset = 0
-  for (const piece of pieces) {
-    for (let at = 0; at < piece.length; at += backupChunkBytes) {
-      const chunk = piece.subarray(at, at + backupChunkBytes)
-      journal.appendFile(fileName, offset, chunk)
-      offset += chunk.length
-    }
-  }
-  journal.commitFile(fileName, offset)
-  journal.append(log.bytes, log.sequence)
-  journal.close()
 }
 
 /**

@@ -5,20 +5,17 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { callControl, controlSocketPath, NotRunning } from '../../../io/control/node/index.js'
-import { nonEmptyJournalMark } from '../../../runtime/actor/index.js'
 import { replaceFile, restrictToOwner } from '../../../runtime/platform/index.js'
-import { markFileOf, readMark } from '../../../runtime/threads/index.js'
-import {
-  createRestoredMember,
-  isSnapshotError,
-  readStoppedStore,
-  type SnapshotContent,
-  SnapshotReader,
-  type StoppedDisk
-} from '../../../store/member/index.js'
-import type { FreshSnapshot, SnapshotChunkReply } from '../control/store-snapshot.js'
-import { readStoredCluster } from '../read-cluster-metadata.js'
-import { readFileChunks, summarizeSnapshot } from './snapshot-file.js'
+import { encodeSnapshot, isSnapshotError, type SnapshotContent, SnapshotReader } from '../../../store/member/index.js'
+import type { FreshSnapshot } from '../../../store/operations/index.js'
+import { readMembers } from './member-files.js'
+import { summarizeSnapshot } from './snapshot-file.js'
+
+export interface SnapshotChunkReply {
+  readonly index: number
+  readonly fileBytes: number
+  readonly base64: string
+}
 
 interface SaveOptions {
   readonly dataDir: string
@@ -40,16 +37,27 @@ const progressEveryBytes = 16 << 20
 
 /** In the result, `loss` explains why acknowledged writes may be missing, if that is the case. */
 export async function saveBackup(file: string, options: SaveOptions) {
+  const { content, loss } = await writeBackup<SavedSnapshot>(file, async descriptor =>
+    (await isRunning(options.dataDir))
+      ? { content: await saveRunning(descriptor, options) }
+      : saveStopped(descriptor, options)
+  )
+  return { file: path.resolve(file), bytes: fs.statSync(file).size, ...summarizeSnapshot(content), loss }
+}
+
+export function saveContent(file: string, content: SnapshotContent): Promise<void> {
+  return writeBackup(file, async descriptor => writeContent(descriptor, content))
+}
+
+async function writeBackup<T>(file: string, write: (descriptor: number) => Promise<T>): Promise<T> {
   const temporary = `${file}.part`
   const descriptor = fs.openSync(temporary, 'w', 0o600)
-  let state: SavedSnapshot
+  let result: T
   try {
     const reason = restrictToOwner(temporary)
     if (reason !== undefined)
       throw new Error(`other users could read the Secrets in ${file} (${reason}): choose another path`)
-    state = (await isRunning(options.dataDir))
-      ? { content: await saveRunning(descriptor, options) }
-      : saveStopped(descriptor, options)
+    result = await write(descriptor)
     fs.fsyncSync(descriptor)
   } catch (error) {
     fs.rmSync(temporary, { force: true })
@@ -58,12 +66,7 @@ export async function saveBackup(file: string, options: SaveOptions) {
     fs.closeSync(descriptor)
   }
   replaceFile(temporary, file)
-  return {
-    file: path.resolve(file),
-    bytes: fs.statSync(file).size,
-    ...summarizeSnapshot(state.content),
-    loss: state.loss
-  }
+  return result
 }
 
 function isRunning(dataDir: string): Promise<boolean> {
@@ -102,39 +105,17 @@ async function saveRunning(descriptor: number, { ask, onProgress }: SaveOptions)
 }
 
 function saveStopped(descriptor: number, { dataDir, acceptLoss, onProgress }: SaveOptions): SavedSnapshot {
-  const { facts, founders, knownMembers } = readStoredCluster(dataDir)
-  if (knownMembers.length === 0) throw new Error(`${dataDir} has no cluster with a store of its own`)
-  function* disks(): Generator<readonly [string, StoppedDisk]> {
-    for (const member of knownMembers) {
-      yield [member, stoppedDisk(dataDir, member)]
-      onProgress(`read ${member}`)
-    }
-  }
-  const { content, loss } = readStoppedStore(facts.id, founders, disks())
+  const { content, loss } = readMembers(dataDir, member => onProgress(`read ${member}`))
   if (content === undefined)
     throw new Error(`nothing can be saved: ${loss}. Put the files back, or restore an earlier backup`)
   if (loss !== undefined && acceptLoss !== true)
     throw new Error(
       `${loss}: acknowledged writes may be missing. Put the files back, or save what is left with --accept-loss`
     )
-  const member = createRestoredMember(facts.id, content.header.membership.voters, '', content.mvcc)
-  let offset = 0
-  for (const piece of member.pieces) offset += fs.writeSync(descriptor, piece, 0, piece.length, offset)
+  writeContent(descriptor, content)
   return { content, loss }
 }
 
-function stoppedDisk(dataDir: string, member: string): StoppedDisk {
-  const directory = path.join(dataDir, 'disks', member)
-  function* segments(): Generator<{ sequence: number; bytes: Uint8Array }> {
-    for (const name of fs.existsSync(directory) ? fs.readdirSync(directory).sort() : []) {
-      const sequence = /^segment-(\d{8})$/.exec(name)?.[1]
-      if (sequence !== undefined)
-        yield { sequence: Number(sequence), bytes: new Uint8Array(fs.readFileSync(path.join(directory, name))) }
-    }
-  }
-  const readFile = (name: string): Iterable<Uint8Array> | undefined => {
-    const file = path.join(directory, name)
-    return fs.existsSync(file) ? readFileChunks(file) : undefined
-  }
-  return { segments: segments(), mark: readMark(markFileOf(dataDir, member)) ?? nonEmptyJournalMark, readFile }
+function writeContent(descriptor: number, { header, mvcc }: SnapshotContent): void {
+  for (const piece of encodeSnapshot(header, mvcc)) fs.writeFileSync(descriptor, piece)
 }

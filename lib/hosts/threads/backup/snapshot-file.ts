@@ -3,11 +3,18 @@
 import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'
 import { defaultVersion, versionKey } from '../../../kubernetes/feature-gates/index.js'
-import type { SnapshotContent } from '../../../store/member/index.js'
+import { isSnapshotError, readSnapshotChunks, type SnapshotContent } from '../../../store/member/index.js'
 
 export const backupChunkBytes = 1 << 20
 const sha256Bytes = 32
 const paddedTo = 512
+
+export function readBackup(file: string): SnapshotContent {
+  if (!fs.statSync(file).isFile()) throw new Error(`${file} is not a backup from \`kabuki store save\``)
+  const content = readSnapshotChunks(readFileChunks(file))
+  if (isSnapshotError(content)) throw new Error(`${file} cannot be restored: ${content.reason}`)
+  return content
+}
 
 export function summarizeSnapshot({ header, mvcc }: SnapshotContent) {
   const found = mvcc.range({ key: '\0', end: '\0', countOnly: true })

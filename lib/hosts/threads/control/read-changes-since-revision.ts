@@ -6,7 +6,7 @@ import { ask, type Failure, type Flow, open, type Ref } from '../../../runtime/a
 import { errorWithCode, timeoutCodeOf } from '../../../runtime/std/index.js'
 import type { StoreEvent, StoreRef } from '../../../store/storage/index.js'
 import type { ClusterInfo } from '../read-only-cluster-views.js'
-import type { ResetBaseline } from './reset-to-baseline.js'
+import { outdatedBaselineMessage, type ResetBaseline } from './reset-to-baseline.js'
 import { runningStoreMembers } from './store-members.js'
 
 export interface StoreChangesParams {
@@ -55,6 +55,7 @@ export async function readStoreChanges(
   { after }: StoreChangesParams
 ): Promise<StoreChangesReply> {
   if (baseline === undefined) throw new Error('there is no remembered state to start from')
+  if (baseline.isOutdated === true) throw new Error(outdatedBaselineMessage)
   if (after === undefined) {
     const changes = [...baseline.values].map(([key, value]) => ({ key, revision: baseline.revision, value }))
     return decodeChanges(cluster, { revision: baseline.since, more: true, changes })

@@ -35,7 +35,7 @@ import {
   reset
 } from './reset-to-baseline.js'
 import { collectClusterStatus, type StatusSource } from './status.js'
-import { readSnapshotChunk, type SnapshotChunkParams, takeSnapshot } from './store-snapshot.js'
+import { readSnapshotChunk, type SnapshotChunkParams, takeFreshSnapshot } from './store-snapshot.js'
 import type { SettleParams, SettlingCluster } from './wait-until-idle.js'
 import type { ProbedCluster } from './write-recovery-time.js'
 
@@ -258,7 +258,7 @@ function handleMachineRequest(cluster: ControlledCluster, method: string, params
     case 'removeMember':
       return handleMemberRequest(cluster, method, params)
     case 'freshSnapshot':
-      return takeSnapshot(cluster)
+      return takeFreshSnapshot(cluster)
     case 'snapshotPart':
       return readSnapshotChunk(cluster, params as SnapshotChunkParams)
     default:

@@ -42,7 +42,12 @@ export interface ResetBaseline {
   readonly restored: Map<string, number>
   readonly nodes: NodeChanges
   readonly clockOffsetMs: number
+  /** Set once the store has been restored from a backup, after which these revisions mean other changes. */
+  isOutdated?: boolean
 }
+
+export const outdatedBaselineMessage =
+  'the store has been restored from a backup since its state was remembered: launch a new cluster'
 
 export interface ResetOptions {
   /** Set the clock back by the time that was skipped. */
@@ -117,6 +122,7 @@ export async function reset(
   baseline: ResetBaseline,
   { clock = false, faults = false }: ResetOptions
 ): Promise<number> {
+  if (baseline.isOutdated === true) throw new Error(outdatedBaselineMessage)
   if (faults) await healAll(cluster)
   if (cluster.nodeChanges !== baseline.nodes)
     await cluster.enqueueChange(async () =>

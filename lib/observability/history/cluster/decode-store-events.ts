@@ -76,18 +76,33 @@ export class ObjectRecorder {
     { kind, body }: { readonly kind: string; readonly body: unknown }
   ): void => {
     if (kind !== 'items' && kind !== 'answer') return
-    for (const record of extractObjectRecords(atUs, body, this.#lastRevisions)) {
-      this.#updateReference(record)
-      this.#emit(record)
-    }
+    for (const record of extractObjectRecords(atUs, body, this.#lastRevisions)) this.#report(record)
     for (const key of this.#lastRevisions.keys()) {
       if (this.#lastRevisions.size <= trackedKeysMax) break
       this.#lastRevisions.delete(key)
     }
   }
 
+  /** Reports how the contents of a restored store differ from the recorded ones. Revisions start anew from there. */
+  replaceAll(atUs: number, kvs: readonly StoreKeyValue[], revision: number): void {
+    const keys = new Set(kvs.map(({ key }) => key.slice(registryPrefix.length)))
+    const deletions = [...this.#references.keys()]
+      .filter(key => !keys.has(key))
+      .map((key): ObjectRecord => ({ what: 'object', atUs, revision, key, object: null }))
+    const changed = kvs.filter(({ key, modRevision }) => this.#lastRevisions.get(key) !== modRevision)
+    const versions = changed.flatMap(kv => decodeStoreEvent(atUs, { type: 'put', kv }) ?? [])
+    this.#lastRevisions.clear()
+    for (const { key, modRevision } of kvs) this.#lastRevisions.set(key, modRevision)
+    for (const record of [...deletions, ...versions]) this.#report(record)
+  }
+
   referenceOf(key: string): Reference | undefined {
     return this.#references.get(key)
+  }
+
+  #report(record: ObjectRecord): void {
+    this.#updateReference(record)
+    this.#emit(record)
   }
 
   #updateReference({ key, object }: ObjectRecord): void {

@@ -11,7 +11,7 @@ export const entriesMax: Readonly<Record<HistoryTier, number>> = { faults: 8_000
 const evictionFraction = 0.25
 
 export function tierOf(entry: HistoryEntry): HistoryTier {
-  if (entry.type === 'fault' || entry.type === 'action') return 'faults'
+  if (entry.type === 'fault' || entry.type === 'action' || entry.type === 'restore') return 'faults'
   if (entry.type === 'stall' || entry.type === 'drop') return 'routine'
   if (entry.type !== 'write') return 'changes'
   const isRenewal = entry.resource === 'leases' && entry.changes.length === 0

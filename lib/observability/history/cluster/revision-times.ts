@@ -15,7 +15,10 @@ export class RevisionTimes {
   readonly #timesUs: number[] = []
 
   add(records: readonly HistoryRecord[]): void {
-    for (const { atUs, entry } of records) if (entry.type === 'write') this.#insert(entry.revision, atUs)
+    for (const { atUs, entry } of records) {
+      if (entry.type === 'write') this.#insert(entry.revision, atUs)
+      if (entry.type === 'restore') this.#forgetAfter(entry.backupRevision)
+    }
     if (this.#revisions.length <= revisionsMax) return
     const count = this.#revisions.length - revisionsMax * (1 - evictionFraction)
     this.#revisions.splice(0, count)
@@ -33,6 +36,12 @@ export class RevisionTimes {
 
   #indexOf(revision: number): number {
     return binarySearch(this.#revisions.length, index => (this.#revisions[index] as number) >= revision)
+  }
+
+  #forgetAfter(revision: number): void {
+    const count = this.#indexOf(revision + 1)
+    this.#revisions.length = count
+    this.#timesUs.length = count
   }
 
   #insert(revision: number, recordedUs: number): void {

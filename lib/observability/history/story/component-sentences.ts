@@ -115,6 +115,6 @@ export function tellLease(record: Recorded<WriteEntry>, context: StoryContext): 
     return changes.includes('created') ? undefined : { tone: 'wrong', subject: object, text: `Nobody holds ${lease}` }
   if (!electionLeases.has(object) || from === undefined)
     return { tone: 'lead', subject: object, text: `${state.holder} takes ${lease}` }
-  const previous = context.causes.write(record.entry.previous)
+  const previous = context.causes.previous(record)
   return tellTakeover(record, from, previous?.entry.from, context)
 }

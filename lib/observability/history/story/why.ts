@@ -23,7 +23,8 @@ export function explainObjectAt(history: ClusterHistory, key: string, us: number
   const object = versions.findLast(version => version.object !== null)?.object ?? undefined
   if (object === undefined) return unanswered('This object does not exist yet at this time.')
   // A watcher can see a version a moment before the API server records its write.
-  const writtenUs = history.causes.at().write(versions.at(-1)?.revision ?? 0)?.atUs ?? us
+  const { revision = 0, atUs = us } = versions.at(-1) ?? {}
+  const writtenUs = history.causes.at().write(revision, atUs)?.atUs ?? us
   const causes = history.causes.at(Math.max(us, writtenUs))
   const options = { components: componentsAt(history, us), nowMs: history.time.msAt(us) }
   const explanation = explain(causes, historyNameOf(object), options)

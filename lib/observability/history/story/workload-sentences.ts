@@ -25,10 +25,10 @@ const workloadKinds = /^((Deployment|StatefulSet|DaemonSet|ReplicaSet)\.apps|Job
 const evictors = /^(taint-eviction|device-taint-eviction)/
 
 export function tellObject(write: Write, context: StoryContext): Statement | undefined {
-  const { object, changes, previous, state: after = {} } = write.entry
+  const { object, changes, state: after = {} } = write.entry
   const isNode = object.startsWith('Node/')
   if (changes.length === 0 || !(isNode || workloadKinds.test(object))) return undefined
-  const before = context.causes.write(previous)?.entry.state
+  const before = context.causes.previous(write)?.entry.state
   const transition = { write, ...parseObjectName(object), before, after, changed: changes.includes.bind(changes) }
   if (isNode) return tellNode(transition, context)
   const ofPod = transition.kind === 'Pod' ? tellPod(transition, context) : undefined
@@ -169,7 +169,7 @@ const isSpecChange = ({ entry }: Write): boolean => entry.changes.includes('spec
 /** Returns the last change of an object's spec, or else the write at which it stopped being healthy. */
 function startOfWait(write: Write, { causes }: StoryContext, isHealthy: (state: ObjectState) => boolean) {
   let start: Write | undefined
-  for (const earlier of causes.lineage(causes.write(write.entry.previous))) {
+  for (const earlier of causes.lineage(causes.previous(write))) {
     if (isHealthy(earlier.entry.state ?? {})) return start
     if (isSpecChange(earlier)) return earlier
     start = earlier

@@ -2,7 +2,8 @@
 
 import type { CacheLookup, ComponentState, PresentLookup } from './components.js'
 import { affectsMachine, disturbsLink, type Fault, type FaultSpan, stops } from './fault-spans.js'
-import type { History, Write } from './history.js'
+import type { History, Recorded, Write } from './history.js'
+import { isSubstantial } from './importance.js'
 import { actorOf, describeActor, isController, machineOf, parseObjectName } from './names.js'
 import { withoutRemovedMembers } from './store-members.js'
 
@@ -95,7 +96,9 @@ function obstacleOfActor(view: ClusterView, address: string, write: Write | unde
     return stopping && stoppedActor(view, { address, state: stopping.effect === 'paused' ? 'paused' : 'down' })
   if (component.state !== 'running') return stoppedActor(view, component)
   if (actorOf(address) === 'store' || actorOf(address) === 'apiserver') return undefined
-  return disconnection(view, address) ?? (write && watchLag(view, address, write))
+  return (
+    disconnection(view, address) ?? (write && (skippedChange(view, address, write) ?? watchLag(view, address, write)))
+  )
 }
 
 function disconnection({ history, components }: ClusterView, address: string): Obstacle | undefined {
@@ -119,4 +122,22 @@ function watchLag({ history, cachesOf, nowMs }: ClusterView, address: string, wr
   const position = `Its watch of ${write.entry.resource} is at revision ${cache.revision}, and the change has ${revision}.`
   const text = `${describeActor(address)} has not seen the last change of ${parseObjectName(object).name} yet. ${position}`
   return { text, faults: faultsOf(history.faults.active.filter(({ hits }) => hits.has(address))) }
+}
+
+/** A watch from before a restore skips the revisions that it has seen already, although they now name other writes. */
+function skippedChange({ history, nowMs }: ClusterView, address: string, write: Write): Obstacle | undefined {
+  const { lastRestore, lostRevision } = history.timelines
+  const { object, revision } = write.entry
+  if (lastRestore === undefined || write.position < lastRestore.position || revision > lostRevision) return undefined
+  if (nowMs - write.clusterMs < watchLagMsMax || !isSubstantial(history, write)) return undefined
+  const { namespace, name } = parseObjectName(object)
+  const isReaction = ({ entry }: Recorded): boolean =>
+    entry.type === 'write' &&
+    actorOf(entry.from ?? '') === actorOf(address) &&
+    entry.object.includes(`/${namespace}/${name}`)
+  if (history.records(write.position).some(isReaction)) return undefined
+  const reason = `It has revision ${revision}, and a watch from before the restore skips those up to ${lostRevision}.`
+  const fault = history.faults.find(lastRestore.entry.id, lastRestore.position)
+  const text = `${describeActor(address)} has not reacted to the last change of ${name}. ${reason}`
+  return { text, faults: fault === undefined ? [] : [fault] }
 }

@@ -7,7 +7,7 @@ import type { CacheCause, Cause } from '../../../runtime/trace/index.js'
 import type { ComponentState } from './components.js'
 import { againstQuorum, findRequestFailure, findServiceFailure } from './failed-requests.js'
 import { type Fault, stops } from './fault-spans.js'
-import { type Change, type History, isWrite, type Recorded } from './history.js'
+import { type Change, type History, isRemoval, isWrite, type Recorded } from './history.js'
 import { isSubstantial } from './importance.js'
 import { actorOfRecord, type CauseSource, describeGap, faultsOf, type Lookup, periodBefore } from './lookup.js'
 import { describeActor, describeObject } from './names.js'
@@ -35,12 +35,12 @@ export class CauseFinder implements CauseSource {
   }
 
   find(cause: Cause, effect: Recorded): Lookup {
-    if (typeof cause === 'number') return this.#write(cause)
+    if (typeof cause === 'number') return this.#write(cause, effect)
     if (typeof cause === 'string')
       return this.#one(this.history.decision(cause), 'The record no longer has an earlier decision.')
     switch (cause.type) {
       case 'state':
-        return this.#lastChange(cause.revision, cause.aspects)
+        return this.#lastChange(cause.revision, cause.aspects, effect)
       case 'object':
         return this.#lastImportantChange(cause.object, effect)
       case 'service':
@@ -69,13 +69,16 @@ export class CauseFinder implements CauseSource {
     return record === undefined ? gap : [{ record }]
   }
 
-  #write(revision: number): Lookup {
-    return this.#one(this.history.write(revision), `The record does not have the write at revision ${revision}.`)
+  #write(revision: number, effect: Recorded): Lookup {
+    return this.#one(
+      this.history.timelines.findCited(revision, effect),
+      `The record does not have the write at revision ${revision}.`
+    )
   }
 
-  #lastChange(revision: number, aspects: readonly string[]): Lookup {
+  #lastChange(revision: number, aspects: readonly string[], effect: Recorded): Lookup {
     let missing = revision
-    for (const write of this.history.lineage(this.history.write(revision))) {
+    for (const write of this.history.lineage(this.history.timelines.findCited(revision, effect))) {
       const { changes, previous } = write.entry
       if (previous === 0 || changes.some(aspect => aspects.includes(aspect))) return [{ record: write, aspects }]
       missing = previous
@@ -91,12 +94,11 @@ export class CauseFinder implements CauseSource {
   }
 
   #deletion(object: string, uid: string | undefined, effect: Recorded): Lookup {
-    const isRemoval = (change: Change): boolean =>
-      isWrite(change) &&
-      change.entry.changes.includes('deleted') &&
-      (uid === undefined ? change.position < effect.position : change.entry.uid === uid)
+    const isCited = (change: Change): boolean =>
+      isRemoval(change) &&
+      (uid === undefined || !isWrite(change) ? change.position < effect.position : change.entry.uid === uid)
     return this.#one(
-      this.history.changesOf(object).findLast(isRemoval),
+      this.history.changesOf(object).findLast(isCited),
       `The record has no deletion of ${describeObject(object, '')}.`
     )
   }

@@ -71,7 +71,7 @@ const latestOf = (consequences: readonly Consequence[]): Consequence | undefined
 /** A deletion without a grace period takes two writes, and others may have reacted to either. */
 function earlierWritesOfRequest(history: History, record: ChainRecord): ChainRecord[] {
   if (!isWrite(record) || !record.entry.changes.includes('deleted')) return []
-  const previous = history.write(record.entry.previous)
+  const previous = history.previous(record)
   return previous !== undefined && isSameRequest(previous, record) ? [previous] : []
 }
 

@@ -10,6 +10,8 @@ import type {
   WriteEntry
 } from '../../../runtime/trace/index.js'
 import { FaultSpans, type Period } from './fault-spans.js'
+import { decisionOfRestore } from './restores.js'
+import { type Restore, Timelines } from './timelines.js'
 
 /** A record with an entry of a known type, and its position in the history. */
 export interface Recorded<Entry extends HistoryEntry = HistoryEntry> extends Omit<HistoryRecord, 'what' | 'entry'> {
@@ -18,21 +20,27 @@ export interface Recorded<Entry extends HistoryEntry = HistoryEntry> extends Omi
 }
 
 export type Write = Recorded<WriteEntry>
-export type Decision = Recorded<DecisionEntry>
+export interface Decision extends Recorded<DecisionEntry> {
+  /** Set if this stands for a restore that has removed the object. */
+  readonly isRemoval?: true | undefined
+}
 export type ObjectState = Readonly<Record<string, string | undefined>>
 export type Change = Write | Decision
 
 export const isWrite = (recorded: Recorded): recorded is Write => recorded.entry.type === 'write'
+
+export const isRemoval = (change: Change): boolean =>
+  isWrite(change) ? change.entry.changes.includes('deleted') : change.isRemoval === true
 
 /** One recorded drop stands for those that follow it within this time. */
 const dropIntervalMs = 1_000
 
 export class History {
   readonly faults = new FaultSpans()
+  readonly timelines = new Timelines()
   /** The time of the oldest record, on the cluster's clock. */
   sinceMs: number | undefined
   readonly #records: HistoryRecord[] = []
-  readonly #writes = new Map<number, Write>()
   readonly #decisions = new Map<string, Decision>()
   readonly #changes = new Map<string, Change[]>()
   readonly #holds = new Map<string, Recorded<HoldEntry>[]>()
@@ -75,8 +83,15 @@ export class History {
     return position < 0 ? undefined : { ...(this.#records[position] as HistoryRecord), position }
   }
 
-  write(revision: number): Write | undefined {
-    return this.#writes.get(revision)
+  /** Returns the write with this revision. If a restore has let it repeat, the one nearest to the time is meant. */
+  write(revision: number, atUs: number): Write | undefined {
+    const distanceOf = (write: Write): number => Math.abs(write.atUs - atUs)
+    return this.timelines.findAll(revision).sort((a, b) => distanceOf(a) - distanceOf(b))[0]
+  }
+
+  /** Returns the write that this one replaced. */
+  previous({ entry, position }: Pick<Write, 'entry' | 'position'>): Write | undefined {
+    return entry.previous < entry.revision ? this.timelines.find(entry.previous, position) : undefined
   }
 
   decision(id: string): Decision | undefined {
@@ -97,24 +112,23 @@ export class History {
     return this.#changes.get(object) ?? []
   }
 
-  /** Two API servers may record their writes out of order, so the revision decides. */
+  /** Two API servers may record their writes out of order, so the revision decides. Lost writes do not count. */
   lastWriteOf(object: string): Write | undefined {
     let last: Write | undefined
     for (const change of this.changesOf(object))
-      if (isWrite(change) && change.entry.revision > (last?.entry.revision ?? 0)) last = change
+      if (isWrite(change) && change.entry.revision > (last?.entry.revision ?? 0) && !this.timelines.isLost(change))
+        last = change
     return last
   }
 
   /** Returns the writes that led to this one, newest first, back to the object's creation or to a gap. */
   *lineage(write: Write | undefined): Generator<Write> {
-    for (let current = write; current !== undefined; current = this.#previous(current)) yield current
+    for (let current = write; current !== undefined; current = this.previous(current)) yield current
   }
 
   /** Returns the holds on an object that have not ended. Those on an earlier object with the same name do not count. */
   holdsOn(object: string): Recorded<HoldEntry>[] {
-    const removal = this.changesOf(object).findLast(
-      change => isWrite(change) && change.entry.changes.includes('deleted')
-    )
+    const removal = this.changesOf(object).findLast(isRemoval)
     const latest = new Map(
       (this.#holds.get(object) ?? []).map(hold => [`${hold.entry.holder} ${hold.entry.line}`, hold])
     )
@@ -141,15 +155,25 @@ export class History {
     return times.some(atMs => atMs >= fromMs - dropIntervalMs && atMs <= toMs)
   }
 
-  #previous({ entry }: Write): Write | undefined {
-    return entry.previous < entry.revision ? this.#writes.get(entry.previous) : undefined
+  #addRestore(restore: Restore): void {
+    const objects = [...this.#changes].map(([object, changes]) => ({
+      first: changes.find(isWrite),
+      before: this.lastWriteOf(object)
+    }))
+    this.timelines.branch(restore)
+    for (const { first, before } of objects) {
+      if (first === undefined) continue
+      const after = this.lastWriteOf(first.entry.object)
+      const decision = decisionOfRestore(restore, { first, before, after }, this.timelines.lostRevision)
+      if (decision !== undefined) this.#add(decision)
+    }
   }
 
   #add(recorded: Recorded): void {
     const { entry } = recorded
     switch (entry.type) {
       case 'write':
-        this.#writes.set(entry.revision, recorded as Write)
+        this.timelines.add(recorded as Write)
         return addToMultimap(this.#changes, entry.object, recorded as Write)
       case 'decision':
         this.#decisions.set(entry.id, recorded as Decision)
@@ -159,6 +183,8 @@ export class History {
         return addToMultimap(this.#holds, entry.object, recorded as Recorded<HoldEntry>)
       case 'fault':
         return this.faults.add({ ...recorded, entry })
+      case 'restore':
+        return this.#addRestore({ ...recorded, entry })
       case 'hit':
         return this.faults.addHit(entry.id, entry.client, recorded.position)
       case 'stall':

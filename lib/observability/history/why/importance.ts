@@ -3,6 +3,7 @@
 import { type Change, type History, isWrite, type Write } from './history.js'
 import { findLastPodLoss } from './lost-pods.js'
 import { parseObjectName } from './names.js'
+import { idOfRestoreDecision, isRollback } from './restores.js'
 
 const alwaysImportant = new Set(
   'created deleted terminating owner spec edits replicas template suspended node restarts holder NoExecute unschedulable Progressing Complete Failed'
@@ -12,9 +13,9 @@ const alwaysImportant = new Set(
 const healthConditions = ['Ready', 'Available']
 
 /** Returns the aspects that a write changed in a way that people notice. */
-export function importantAspects(history: History, { entry }: Write): string[] {
-  const { object, changes, state = {}, previous } = entry
-  const before = history.write(previous)?.entry.state
+export function importantAspects(history: History, write: Write): string[] {
+  const { object, changes, state = {} } = write.entry
+  const before = history.previous(write)?.entry.state
   const isPod = parseObjectName(object).kind === 'Pod'
   return changes.filter(aspect => {
     // A new object that is not ready yet has lost nothing.
@@ -52,7 +53,7 @@ const healthTaints = ['node.kubernetes.io/unreachable', 'node.kubernetes.io/not-
 /** Whether a write only removes the taint of a node that is ready again. */
 function followsRecovery(history: History, write: Write): boolean {
   const taintsOf = (version: Write | undefined): string[] => version?.entry.state?.NoExecute?.split(',') ?? []
-  const before = taintsOf(history.write(write.entry.previous))
+  const before = taintsOf(history.previous(write))
   const kept = before.filter(key => !healthTaints.includes(key))
   const isOnlyTaint = importantAspects(history, write).join() === 'NoExecute'
   return isOnlyTaint && isHealthy(write) && taintsOf(write).join() === kept.join()
@@ -64,8 +65,11 @@ function followsRecovery(history: History, write: Write): boolean {
  * - A recovery is explained together with the loss that it ends.
  * - The health of a workload is explained together with the last change of its spec, and the last pod that it has lost
  * since.
+ * - A restore is explained together with the change that it has undone.
  */
 export function changesToExplain(history: History, object: string): Change[] {
+  const undone = undoneChanges(history, object)
+  if (undone.length > 0) return undone
   const own = ownChangesToExplain(history, object)
   const loss = findLastPodLoss(history, object)
   // The chain of a Job's end has the pods that mattered.
@@ -86,13 +90,28 @@ export const isSubstantial = (history: History, write: Write): boolean =>
 export const importantChanges = (history: History, object: string): Change[] =>
   history.changesOf(object).filter(change => !isWrite(change) || isImportant(history, change))
 
+/** Returns nothing if the object has changed since, or if the restore has undone nothing of importance. */
+function undoneChanges(history: History, object: string): Change[] {
+  const restore = history.timelines.lastRestore
+  const decision = restore && history.decision(idOfRestoreDecision(restore, object))
+  if (decision === undefined) return []
+  const all = history.changesOf(object)
+  const writes = all.filter(isWrite).filter(write => isImportant(history, write))
+  if (writes.some(write => write.position > decision.position && isSubstantial(history, write))) return []
+  const lost = writes.filter(write => history.timelines.isLost(write))
+  const undone = lost.findLast(write => changes(write, 'created', 'deleted', 'spec', 'replicas')) ?? lost.at(-1)
+  const later = all.findLast(change => !isWrite(change) && change.position > decision.position)
+  if (undone === undefined && isRollback(decision)) return []
+  return [undone, decision, later].filter(change => change !== undefined)
+}
+
 function ownChangesToExplain(history: History, object: string): Change[] {
   const lineage = [...history.lineage(history.lastWriteOf(object))]
   const deletion = lineage.filter(write => changes(write, 'deleted', 'terminating'))
   if (deletion[0] !== undefined)
     return deletion.filter(write => write === deletion[0] || !isSameRequest(write, deletion[0] as Write))
   const last = lineage.find(write => isImportant(history, write) && !followsRecovery(history, write))
-  const decision = history.changesOf(object).findLast(change => !isWrite(change))
+  const decision = history.changesOf(object).findLast(change => !isWrite(change) && !isRollback(change))
   // A write that only changed labels or annotations does not outdate a decision.
   const outdating = lineage.find(write => write.position <= (last?.position ?? -1) && isSubstantial(history, write))
   const isDecisionLater =

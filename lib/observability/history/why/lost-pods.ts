@@ -35,9 +35,10 @@ export function findLastPodLoss(history: History, workload: string): Write | und
   return last
 }
 
-function isLoss(history: History, { entry }: Write, controller: string): boolean {
+function isLoss(history: History, write: Write, controller: string): boolean {
+  const { entry } = write
   const { changes, state, from = '' } = entry
-  const before = history.write(entry.previous)?.entry.state
+  const before = history.previous(write)?.entry.state
   if (before?.terminating !== undefined || before?.phase === 'Failed' || before?.phase === 'Succeeded') return false
   // A pod that its kubelet evicts succeeds if it exits with 0. Only a Job expects its pods to end.
   const hasSucceeded = state?.phase === 'Succeeded' && controller !== 'job-controller'
@@ -45,6 +46,8 @@ function isLoss(history: History, { entry }: Write, controller: string): boolean
   if (!changes.includes('terminating') && !changes.includes('deleted')) return false
   // A DaemonSet also deletes a pod because its node has changed.
   const isChangeOfNode = (cause: Cause): boolean =>
-    typeof cause === 'object' && cause.type === 'state' && history.write(cause.revision)?.entry.resource === 'nodes'
+    typeof cause === 'object' &&
+    cause.type === 'state' &&
+    history.timelines.findCited(cause.revision, write)?.entry.resource === 'nodes'
   return actorOf(from) !== controller || entry.why?.causes.some(isChangeOfNode) === true
 }

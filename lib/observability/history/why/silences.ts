@@ -76,7 +76,7 @@ function clockSetbacks(history: History, { address, forMs }: SilenceCause, effec
 
 function periodOf(history: History, { forMs, lease }: SilenceCause, effect: Recorded): Period {
   if (lease === undefined) return periodBefore(effect, forMs)
-  const lastHeartbeat = history.write(lease.revision)
+  const lastHeartbeat = history.timelines.findAll(lease.revision).findLast(({ entry }) => entry.object === lease.object)
   if (lastHeartbeat === undefined) return periodBefore(effect, forMs + observationDelayMs)
   return periodBefore(effect, effect.clusterMs - lastHeartbeat.clusterMs)
 }

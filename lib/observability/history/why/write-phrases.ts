@@ -239,7 +239,7 @@ const phrases: Readonly<Record<string, Phrase>> = {
  */
 export function describeWrite(history: History, write: Write, object: string, aspects?: readonly string[]): string {
   const { entry } = write
-  const previous = history.write(entry.previous)
+  const previous = history.previous(write)
   const { kind, group } = parseObjectName(entry.object)
   const transition: Transition = {
     object,

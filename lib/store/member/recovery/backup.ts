@@ -1,11 +1,7 @@
-// Reads a store's state from the disks of stopped members, and creates the files of a member that is restored from a
-// backup.
+// Reads a store's state from the disks of stopped members.
 //
 // The log of a single member may be behind. So the logs of a majority of the voters are compared, and the most
 // up-to-date one is used (Raft §5.4.1).
-//
-// A restored member starts a new cluster in term 1, whose revisions continue from the backup. The old membership is
-// ignored.
 
 import type { JournalMark } from '../../../runtime/actor/index.js'
 import { Mvcc } from '../../mvcc/index.js'
@@ -16,9 +12,8 @@ import {
   membershipAfter,
   validateMembershipChange
 } from '../../raft/index.js'
-import { WalRecovery, type WalSave, type WalSegment, WalWriter } from '../../wal/index.js'
-import { encodeSnapshot, isSnapshotError, type SnapshotContent, SnapshotReader } from '../snapshots/file-format.js'
-import { snapshotFileName } from '../snapshots/file-io.js'
+import { WalRecovery, type WalSegment } from '../../wal/index.js'
+import { isSnapshotError, type SnapshotContent, SnapshotReader } from '../snapshots/file-format.js'
 import { describeLogDamage } from './recovered-state.js'
 
 export interface StoppedDisk {
@@ -33,6 +28,8 @@ export interface StoppedStore {
   readonly content: SnapshotContent | undefined
   /** The reason why `content` may lack acknowledged writes. This is absent if it has them all. */
   readonly loss?: string
+  /** The highest term that a readable member has seen. */
+  readonly term: number
 }
 
 /** Reads one member at a time, so that at most two states are in memory. */
@@ -45,8 +42,10 @@ export function readStoppedStore(
   const intact = new Set<string>()
   let content: SnapshotContent | undefined
   let voterSets = [founders]
+  let term = 0
   for (const [member, disk] of disks) {
     const state = readStoppedMember(clusterId, founders, member, disk)
+    term = Math.max(term, state.term)
     if (state.loss === undefined) intact.add(member)
     else losses.set(member, state.loss)
     if (state.content === undefined || (content !== undefined && !isLater(state.content, content))) continue
@@ -56,12 +55,13 @@ export function readStoppedStore(
   const withoutMajority = voterSets.find(
     voters => voters.filter(voter => intact.has(voter)).length < majority(voters.length)
   )
-  if (withoutMajority === undefined) return { content }
+  if (withoutMajority === undefined) return { content, term }
   const causes = withoutMajority
     .filter(voter => !intact.has(voter))
     .map(voter => `${voter}: ${losses.get(voter) ?? 'its files are missing'}`)
   return {
     content,
+    term,
     loss: `only ${withoutMajority.length - causes.length} of ${withoutMajority.length} members are fully readable (${causes.join('; ')})`
   }
 }
@@ -86,7 +86,7 @@ function readStoppedMember(
   memberId: string,
   disk: StoppedDisk
 ): StoppedMember {
-  const unreadable = (loss: string): StoppedMember => ({ content: undefined, loss, voterSets: [] })
+  const unreadable = (loss: string): StoppedMember => ({ content: undefined, loss, term: 0, voterSets: [] })
   const recovery = new WalRecovery({ clusterId, memberId })
   for (const segment of disk.segments) recovery.add(segment)
   const [log, checked] = [recovery.finish(), recovery.finish(disk.mark)]
@@ -118,7 +118,8 @@ function readStoppedMember(
   }
   const { index, term } = entries.at(-1) ?? content.header
   const voterSets = [membership.voters, committed.voters, committed.outgoing ?? []].filter(voters => voters.length > 0)
-  return { content: { header: { clusterId, index, term, membership }, mvcc: content.mvcc }, voterSets, ...loss }
+  const header = { clusterId, index, term, membership }
+  return { content: { header, mvcc: content.mvcc }, term: log.hardState?.term ?? term, voterSets, ...loss }
 }
 
 export function readSnapshotChunks(chunks: Iterable<Uint8Array>): ReturnType<SnapshotReader['finish']> {
@@ -128,28 +129,4 @@ export function readSnapshotChunks(chunks: Iterable<Uint8Array>): ReturnType<Sna
     if (error !== undefined) return error
   }
   return reader.finish()
-}
-
-export interface RestoredMember {
-  readonly fileName: string
-  readonly pieces: Iterable<Uint8Array>
-  readonly log: WalSave
-}
-
-/** The restored state counts as the first log entry, which every member of the new cluster treats as committed. */
-const firstEntry = { index: 1, term: 1 } as const
-
-export function createRestoredMember(
-  clusterId: string,
-  members: readonly string[],
-  memberId: string,
-  mvcc: Mvcc
-): RestoredMember {
-  const fileName = snapshotFileName(firstEntry.index)
-  const header = { clusterId, ...firstEntry, membership: { voters: members, learners: [], removed: [] } }
-  const log = new WalWriter({ clusterId, memberId }).encode({
-    snapshot: { ...firstEntry, fileName },
-    hardState: { term: firstEntry.term, vote: null, commit: firstEntry.index }
-  })
-  return { fileName, pieces: encodeSnapshot(header, mvcc), log }
 }

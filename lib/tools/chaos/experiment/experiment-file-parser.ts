@@ -23,6 +23,7 @@ import { validateMeasures } from './measure-parser.js'
 import { readProbeWithBounds } from './probe-parser.js'
 import { readSeries } from './series/series-parser.js'
 import { type FileLoader, StepReader } from './step-parser.js'
+import { validateBackups } from './store-step-parser.js'
 import { readDuration, readMapList } from './value-parsers.js'
 import { readWorkload, type TextLoader } from './workload/workload-parser.js'
 
@@ -88,6 +89,7 @@ export function readExperimentDocument(
   if (fields.has('vary')) fields.fault('vary', 'makes this file a study: run it with `kabuki study`')
   fields.endWithChoices()
   if (fields.faults.length === 0) validateMeasures(fields, experiment)
+  if (fields.faults.length === 0) validateBackups(fields, experiment)
   const podCount = podCountOf(experiment)
   if (podCount > podsMax)
     fields.fault(

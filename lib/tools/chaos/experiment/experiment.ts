@@ -226,7 +226,8 @@ export const unitOfMeasure = (step: ActionStep): 'ms' | 'count' =>
   step.verb === 'count' && step.counted.type !== 'longestOutage' ? 'count' : 'ms'
 
 /** Whether later measures begin at this step, unless they name another. */
-export const startsMeasures = ({ verb }: ActionStep): boolean => verb === 'fault' || verb === 'store'
+export const startsMeasures = (step: ActionStep): boolean =>
+  step.verb === 'fault' || (step.verb === 'store' && step.operation.action !== 'save')
 
 /** Flattens nested groups of steps into their single steps, in file order. */
 export const flattenSteps = (steps: readonly ExperimentStep[]): readonly ActionStep[] =>

@@ -2,13 +2,23 @@
 // `kabuki store`.
 
 import { type ConfigReader, isMap } from '../../../kubernetes/object/index.js'
-import { newMembersMax, type StoreOperation, toMemberAddress } from '../../../store/operations/index.js'
+import {
+  backupsMax,
+  bumpRevisionMax,
+  checkBump,
+  newMembersMax,
+  type StoreOperation,
+  toMemberAddress
+} from '../../../store/operations/index.js'
+import { type Experiment, flattenSteps } from './experiment.js'
 import { readRequiredText } from './value-parsers.js'
 
 const readers: Readonly<Record<string, (fields: ConfigReader) => StoreOperation>> = {
   add: fields => ({ action: 'add', address: readMember(fields, 'add'), isLearner: fields.flag('learner', false) }),
   remove: fields => ({ action: 'remove', address: readMember(fields, 'remove') }),
-  replace: readReplacement
+  replace: readReplacement,
+  save: fields => ({ action: 'save', backup: readRequiredText(fields, 'save', 'a name for the backup') }),
+  restore: readRestore
 }
 
 export function readStoreOperation(step: ConfigReader): StoreOperation | undefined {
@@ -22,6 +32,27 @@ export function readStoreOperation(step: ConfigReader): StoreOperation | undefin
   const operation = read(fields)
   fields.endWithChoices()
   return operation
+}
+
+/** Checks that each restore follows the step that saves its backup. */
+export function validateBackups(fields: ConfigReader, { steps }: Experiment): void {
+  const saved = new Set<string>()
+  for (const step of flattenSteps(steps)) {
+    if (step.verb !== 'store') continue
+    const { operation, path } = step
+    if (operation.action === 'save' && saved.add(operation.backup).size > backupsMax)
+      fields.fault(`${path}.store.save`, `exceeds the limit of ${backupsMax} backups: use a name again`)
+    if (operation.action === 'restore' && !saved.has(operation.backup))
+      fields.fault(`${path}.store.restore`, `needs an earlier step \`store: { save: ${operation.backup} }\``)
+  }
+}
+
+function readRestore(fields: ConfigReader): StoreOperation {
+  const backup = readRequiredText(fields, 'restore', 'the name of a saved backup')
+  const bumpRevision = fields.whole('bumpRevision', 0, { min: 0, max: bumpRevisionMax })
+  const problem = checkBump(bumpRevision, fields.flag('markCompacted', false), ['`bumpRevision`', '`markCompacted`'])
+  if (problem !== undefined) fields.fault('restore', `is incomplete: ${problem}`)
+  return { action: 'restore', backup, bumpRevision }
 }
 
 const readMember = (fields: ConfigReader, key: string): string =>

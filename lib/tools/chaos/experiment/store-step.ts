@@ -1,7 +1,7 @@
 // Performs a `store` step. It passes once the operation is complete, and fails if the store rejects it.
 
 import { formatDuration } from '../../../runtime/std/index.js'
-import type { StoreOperation } from '../../../store/operations/index.js'
+import type { StoreOperation, StoreOperationResult } from '../../../store/operations/index.js'
 import { awaitResult, type ExperimentHost, sleep, startDeadline, type Task } from './cluster-interface.js'
 import type { ConditionResult } from './expected-condition.js'
 import type { ActionStep } from './experiment.js'
@@ -24,11 +24,16 @@ export function* operateStore(host: ExperimentHost, step: StoreStep): Task<Condi
     if (!pending.done) break
     const result = yield* awaitResult(pending, `${step.path}.store`)
     if (!result.ok) return { holds: false, text: result.error }
-    if (result.remainder === undefined)
-      return { holds: true, text: `the members are ${result.members.map(({ address }) => address).join(', ')}` }
+    if (result.remainder === undefined) return { holds: true, text: describeResult(result) }
     operation = result.remainder.operation
     progress = result.remainder.progress
     yield* sleep(host, pollMs)
   } while (!isOver())
   return { holds: false, text: `not finished after ${formatDuration(step.withinMs)}: ${progress}` }
+}
+
+function describeResult({ members, restored }: Extract<StoreOperationResult, { ok: true }>): string {
+  if (members !== undefined) return `the members are ${members.map(({ address }) => address).join(', ')}`
+  if (restored === undefined) return 'the backup is saved'
+  return `the revision went from ${restored.previousRevision ?? 'an unknown one'} to ${restored.revision}`
 }

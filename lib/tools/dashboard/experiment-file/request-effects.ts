@@ -50,7 +50,7 @@ function findRequestOf(
   previous: ObjectRecord | undefined,
   version: ObjectRecord
 ): ObjectRequest | undefined {
-  const write = history.causes.at().write(version.revision)
+  const write = history.causes.at().write(version.revision, version.atUs)
   if (write !== undefined && authorOf(write) !== 'You') return undefined
   const fulfilled = open.findLast(request => isFulfilledBy(version, request) && !isFulfilledBy(previous, request))
   if (fulfilled !== undefined || write === undefined || isDeleted(version)) return fulfilled

@@ -148,6 +148,7 @@ export class ClusterRecorder {
     const { records, count, nowUs } = reply.value
     this.clock.synchronize(nowUs)
     this.#revisionTimes.add(records)
+    if (records.some(({ entry }) => entry.type === 'restore')) this.#feed.reload()
     this.#causeCount = count
     // No stream has begun before the first poll. Each one reads the earlier entries from the cluster's own memory.
     if (this.hasPolled) this.#addRecords(records)

@@ -2,7 +2,7 @@
 // apiserver runs.
 //
 // Each revision of an object is reported once and in order, even if a store member fails. If unreported revisions were
-// compacted or the feed falls far behind, it reports the current state instead, including deletions.
+// compacted, the feed falls far behind or the store is restored, it reports the current state instead, with deletions.
 //
 // The feed starts at the present and loads older Events and object versions afterwards, because they are most of a busy
 // cluster's data. Each version is dated by its recorded write. Only if the history lacks that write is the time
@@ -17,7 +17,7 @@ import type { ObjectRecord } from '../../../runtime/trace/index.js'
 import type { StoreEvent, StoreKeyValue } from '../../../store/storage/index.js'
 import type { ObjectText } from '../stream/index.js'
 
-type FeedRecord = ObjectRecord | ObjectText
+type FeedRecord = ObjectRecord | (ObjectText & Pick<ObjectRecord, 'revision'>)
 
 export interface ObjectListener {
   readonly nowMs: number
@@ -66,8 +66,10 @@ export class ObjectFeed {
   waitingFor: 'store' | 'present' | 'past' | 'nothing' = 'store'
   readonly #store: StoreClient
   readonly #listener: ObjectListener
-  readonly #existingKeys = new Set<string>()
+  /** The reported revision of each object that exists. */
+  readonly #existingKeys = new Map<string, number>()
   #revision = 0
+  #isRestored = false
   /** The keys that have been reported. They are tracked only until the Events are loaded. */
   #reportedKeys: Set<string> | undefined = new Set()
   /** The last write time of each object in the initial snapshot. It is cleared once the older versions are loaded. */
@@ -85,6 +87,12 @@ export class ObjectFeed {
   get behindSinceUs(): number | undefined {
     if (this.waitingFor === 'present') return 0
     return this.#revision < this.#lastPoll.revision ? this.#lastPoll.atUs : undefined
+  }
+
+  /** Call this when the store has been restored from a backup, which no watch reports. */
+  reload(): void {
+    this.#isRestored = this.#revision > 0
+    this.#lastPoll = { revision: 0, atUs: 0 }
   }
 
   /** Polls the store's revision to detect whether the feed lags. */
@@ -109,6 +117,7 @@ export class ObjectFeed {
    */
   *#load(): Flow<boolean> {
     const deadlineMs = this.#listener.nowMs + loadDeadlineMs
+    this.#isRestored = false
     const current = yield* this.#store.revision(deadlineMs)
     if (!current.ok) return false
     const newest = current.value.revision
@@ -177,7 +186,7 @@ export class ObjectFeed {
   #reportUnchanged(kvs: readonly StoreKeyValue[], startUs: number): void {
     const unreported = kvs.filter(({ key }) => this.#reportedKeys?.has(key.slice(objectKeys.key.length)) !== true)
     const records = unreported.flatMap(kv => this.#toRecord(this.#writtenUs(kv, startUs), { type: 'put', kv }) ?? [])
-    for (const { key } of records) this.#existingKeys.add(key)
+    for (const { key, revision } of records) this.#existingKeys.set(key, revision)
     this.#listener.onUnchanged(records)
   }
 
@@ -218,11 +227,12 @@ export class ObjectFeed {
       return opened.error.code !== 'compacted'
     }
     const source = opened.value
-    for (const openedUs = this.#listener.nowUs(); !this.#isTooSlow(openedUs);) {
+    for (const openedUs = this.#listener.nowUs(); !this.#isTooSlow(openedUs) && !this.#isRestored;) {
       const expected = this.#lastPoll.revision
       const batch = yield* source.next(idleMs)
       if (batch.kind === 'items') {
         yield* this.#listener.readWrites()
+        if (this.#isRestored) break
         this.#reportEvents(batch.items.flatMap(({ events }) => events))
         for (const { revision } of batch.items) this.#revision = Math.max(this.#revision, revision)
       } else if (batch.kind !== 'idle' || this.#revision < expected) {
@@ -243,12 +253,18 @@ export class ObjectFeed {
   #replace(kvs: readonly StoreKeyValue[], revision: number): FeedRecord[] {
     const nowUs = this.#listener.nowUs()
     const currentKeys = new Set(kvs.map(({ key }) => key.slice(objectKeys.key.length)))
-    const deletedKeys = [...this.#existingKeys].filter(key => !currentKeys.has(key))
-    const changed = kvs.filter(({ modRevision }) => modRevision > this.#revision)
+    const deletedKeys = [...this.#existingKeys.keys()].filter(key => !currentKeys.has(key))
+    const changed = kvs.filter(
+      ({ key, modRevision }) => this.#existingKeys.get(key.slice(objectKeys.key.length)) !== modRevision
+    )
+    // An older version that a restore has brought back dates from now.
+    const usOf = (kv: StoreKeyValue): number =>
+      kv.modRevision <= this.#revision ? nowUs : Math.max(this.#lastUs, this.#writtenUs(kv, nowUs))
+    const records = changed.map(kv => this.#toRecord(usOf(kv), { type: 'put', kv }))
     this.#revision = revision
     return this.#reportRecords([
       ...deletedKeys.map(key => ({ what: 'object', atUs: nowUs, revision, key, object: null }) as const),
-      ...changed.map(kv => this.#toRecord(Math.max(this.#lastUs, this.#writtenUs(kv, nowUs)), { type: 'put', kv }))
+      ...records
     ])
   }
 
@@ -268,7 +284,7 @@ export class ObjectFeed {
       this.#reportedKeys?.add(record.key)
       this.#lastUs = Math.max(this.#lastUs, record.atUs) // A later revision must never get an earlier time.
       if (record.what === 'object' && record.object === null) this.#existingKeys.delete(record.key)
-      else this.#existingKeys.add(record.key)
+      else this.#existingKeys.set(record.key, record.revision)
     }
     if (reported.length > 0) this.#listener.onChanges(reported)
     return reported
@@ -294,7 +310,7 @@ export class ObjectFeed {
     if (type === 'put' && kv.key.startsWith(objectKeys.key)) {
       const key = kv.key.slice(objectKeys.key.length)
       const text = formatObjectLine(atUs, key, kv)
-      if (text !== undefined) return { what: 'object text', atUs, key, text }
+      if (text !== undefined) return { what: 'object text', atUs, key, revision: kv.modRevision, text }
     }
     return decodeStoreEvent(atUs, event)
   }

@@ -48,8 +48,8 @@ function messagesFrom(history: ClusterHistory, { atUs }: MessageRecord, count: n
 }
 
 /** Returns the write that a request made, if its author recorded causes for it. */
-function attributedWrite(causes: History, effect: RequestEffect | undefined): Change | undefined {
-  const write = effect && causes.write(effect.revision)
+function attributedWrite(causes: History, effect: RequestEffect | undefined, atUs: number): Change | undefined {
+  const write = effect && causes.write(effect.revision, atUs)
   return (write?.entry.why?.causes.length ?? 0) > 0 ? write : undefined
 }
 
@@ -73,7 +73,7 @@ function recordedCausesOf(history: ClusterHistory, request: MessageRecord): Mess
   if (apiCallOf(request)?.isWrite !== true) return undefined
   const causes = history.causes.at()
   const effects = findRequestEffects(history, messagesFrom(history, request, requestMessagesMax))
-  const write = attributedWrite(causes, effects.get(request.id))
+  const write = attributedWrite(causes, effects.get(request.id), request.atUs)
   if (write === undefined) return undefined
   const steps = stepsLeadingTo(causes, [write], componentsAt(history, write.atUs))
   return messagesOfSteps(history, steps).filter(({ sentUs }) => sentUs < request.sentUs)
@@ -155,7 +155,7 @@ class ConsequenceSearch {
         this.#revisions.has(delivered) ||
         (message.cause === this.#selected.id && carriesRevision(this.#selected, delivered))
       )
-    const write = attributedWrite(this.#causes, this.#effects.get(message.id))
+    const write = attributedWrite(this.#causes, this.#effects.get(message.id), message.atUs)
     if (write === undefined) return ids.has(message.cause)
     const isInChain = (revision: number): boolean =>
       this.#revisions.has(revision) || this.#deliveries.has(`${message.from} ${revision}`)

@@ -8,7 +8,6 @@ import {
   causeRevisionsOf,
   describeChange,
   type History,
-  isWrite,
   parseObjectName
 } from '../../../../observability/history/why/index.js'
 import type { ObjectRecord, TracedObject, WriteEntry } from '../../../../runtime/trace/index.js'
@@ -47,7 +46,7 @@ const effectRevisionsMax = 20_000
 export class WriteLog {
   readonly #history: ClusterHistory
   readonly #causes: History
-  /** All versions of objects but Leases and Events, by ascending revision. */
+  /** All versions of objects but Leases and Events, in the order of their writes. */
   readonly #records: readonly ObjectRecord[]
 
   constructor(history: ClusterHistory) {
@@ -55,7 +54,10 @@ export class WriteLog {
     this.#causes = history.causes.at()
     const keys = history.objectRecordsAt(history.untilUs).map(({ key }) => key)
     const versions = keys.filter(key => !/^(leases|events)\//.test(key)).flatMap(key => history.objectVersions(key))
-    this.#records = versions.sort((a, b) => a.revision - b.revision)
+    // A restore repeats the versions that it brings back, and later revisions start anew.
+    const written = new Map(versions.toReversed().map(record => [`${record.key} ${record.revision}`, record]))
+    const isRestored = this.#causes.timelines.lastRestore !== undefined
+    this.#records = [...written.values()].sort((a, b) => (isRestored ? a.atUs - b.atUs : 0) || a.revision - b.revision)
   }
 
   find({ key, revision }: WriteId): Write | undefined {
@@ -90,20 +92,19 @@ export class WriteLog {
   latestRenewals(us: number): readonly WriteId[] {
     const latest = this.#history
       .objectRecordsAt(us, 'leases/')
-      .sort((a, b) => a.revision - b.revision)
+      .sort((a, b) => a.atUs - b.atUs || a.revision - b.revision)
       .at(-1)
     return latest === undefined ? [] : this.#history.objectVersions(latest.key).filter(({ atUs }) => atUs <= us)
   }
 
   /** Returns the writes that name this one as a cause, directly or through a decision of their author. */
-  effectsOf({ revision }: Write): Effect[] {
+  effectsOf({ revision, recorded }: Write): Effect[] {
     const effects: Effect[] = []
     for (const record of this.#records) {
       if (record.revision <= revision || record.revision > revision + effectRevisionsMax) continue
-      const change = this.#causes.write(record.revision)
-      if (change?.entry.why === undefined || !causeRevisionsOf(this.#causes, change).includes(revision)) continue
       const write = this.find(record)
-      if (write?.recorded === undefined) continue
+      const change = write?.recorded
+      if (write === undefined || change?.entry.why === undefined || !this.#cites(change, recorded)) continue
       effects.push({ write, author: authorOf(change), isBatch: change.entry.why.isBatch === true })
     }
     return effects
@@ -111,9 +112,10 @@ export class WriteLog {
 
   /** Returns the newest write that this one names as a cause. */
   causeOf({ recorded }: Write): Write | undefined {
-    const revisions = recorded === undefined ? [] : causeRevisionsOf(this.#causes, recorded)
+    if (recorded === undefined) return undefined
+    const revisions = causeRevisionsOf(this.#causes, recorded)
     const causes = this.#records.filter(({ revision }) => revisions.includes(revision)).map(record => this.find(record))
-    return causes.findLast(write => write?.recorded !== undefined)
+    return causes.findLast(write => this.#cites(recorded, write?.recorded))
   }
 
   /** Returns a sentence without the author's reason, such as `You scaled Deployment web from 3 to 4.` */
@@ -127,10 +129,15 @@ export class WriteLog {
   }
 
   #entryOf(revision: number, { kind, metadata }: TracedObject): Write['recorded'] {
-    const change = this.#causes.write(revision)
-    if (change === undefined || !isWrite(change)) return undefined
-    const named = parseObjectName(change.entry.object)
-    return named.kind === kind && named.name === metadata.name ? change : undefined
+    return this.#causes.timelines.findAll(revision).findLast(({ entry }) => {
+      const named = parseObjectName(entry.object)
+      return named.kind === kind && named.name === metadata.name
+    })
+  }
+
+  #cites(effect: Change, cause: Write['recorded']): boolean {
+    if (cause === undefined || !causeRevisionsOf(this.#causes, effect).includes(cause.entry.revision)) return false
+    return this.#causes.timelines.findCited(cause.entry.revision, effect) === cause
   }
 }
 

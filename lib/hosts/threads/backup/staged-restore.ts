@@ -1,0 +1,39 @@
+// Replaces the files of all members or of none, even if the process dies in between.
+//
+// The new files are written to `restore.part`, which is laid out like a data directory. Renaming it to `restore`
+// commits them. They are then moved into place, and the cluster's next start finishes that if necessary.
+
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import { replaceFile, syncPathBlocking } from '../../../runtime/platform/index.js'
+import { markFileOf } from '../../../runtime/threads/index.js'
+
+export const stagingDirOf = (dataDir: string): string => path.join(dataDir, 'restore.part')
+const committedDirOf = (dataDir: string): string => path.join(dataDir, 'restore')
+
+export function commitRestore(dataDir: string): void {
+  replaceFile(stagingDirOf(dataDir), committedDirOf(dataDir))
+  syncPathBlocking(dataDir)
+  finishRestore(dataDir)
+}
+
+/** Moves committed files into place, and discards any that were not committed. */
+export function finishRestore(dataDir: string): void {
+  fs.rmSync(stagingDirOf(dataDir), { recursive: true, force: true })
+  const committed = committedDirOf(dataDir)
+  const disks = path.join(committed, 'disks')
+  for (const machine of fs.existsSync(disks) ? fs.readdirSync(disks) : []) {
+    const member = `${machine}/store`
+    moveIfPresent(path.join(disks, member), path.join(dataDir, 'disks', member))
+    moveIfPresent(markFileOf(committed, member), markFileOf(dataDir, member))
+  }
+  fs.rmSync(committed, { recursive: true, force: true })
+}
+
+function moveIfPresent(from: string, to: string): void {
+  if (!fs.existsSync(from)) return
+  fs.rmSync(to, { recursive: true, force: true })
+  fs.mkdirSync(path.dirname(to), { recursive: true, mode: 0o700 })
+  replaceFile(from, to)
+  syncPathBlocking(path.dirname(to))
+}
