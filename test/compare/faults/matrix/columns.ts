@@ -1,7 +1,8 @@
 // The columns of the matrix. Each has one or two faults, which are healed together.
 
-import { controlMachines, type PlaneFault, type ProcessAction } from '../planes/plane.js'
+import { controlMachines, type LiveRestore, type PlaneFault, type ProcessAction } from '../planes/plane.js'
 import { victim } from './objects.js'
+import type { RestoreOptions } from './restore.js'
 
 export interface Column {
   readonly name: string
@@ -10,6 +11,8 @@ export interface Column {
   readonly laterFaults?: readonly PlaneFault[]
   /** A webhook for the creation of pods. */
   readonly webhook?: 'dead' | 'slow'
+  /** A backup from before the fault's start is restored then. */
+  readonly restore?: LiveRestore & RestoreOptions
   readonly durationS?: number
 }
 
@@ -75,4 +78,12 @@ export const columns: readonly Column[] = [
   { name: 'leading scheduler restarted', faults: on('restart', 'control-0/scheduler') },
   { name: 'store leader paused', faults: on('pause', 'control-2/store') },
   { name: 'store quorum paused', faults: on('pause', ...followers) }
+]
+
+export const restoreColumns: readonly Column[] = [
+  { name: baseline },
+  { name: 'restored', restore: { isBumped: false, restartsServers: false } },
+  { name: 'restored, API servers restarted', restore: { isBumped: false, restartsServers: true } },
+  { name: 'restored with a bump', restore: { isBumped: true, restartsServers: false } },
+  { name: 'restored with a bump, API servers restarted', restore: { isBumped: true, restartsServers: true } }
 ]

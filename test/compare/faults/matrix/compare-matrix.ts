@@ -14,7 +14,6 @@ import { parseArgs } from 'node:util'
 import { Probes } from '../experiment.js'
 import { SimulatedPlane } from '../planes/simulator.js'
 import { ThreadsPlane } from '../planes/threads.js'
-import { upstreamPrograms } from '../planes/upstream-commands.js'
 import { requireUpstream, runOnUpstream } from '../record-upstream.js'
 import { type Runner, runAll } from '../run-all.js'
 import { baseline } from './columns.js'
@@ -37,7 +36,7 @@ const options = {
 } as const
 
 function record(selected: readonly SheetColumn[], jobs: number, runs: number): Promise<boolean> {
-  const programs = requireUpstream(upstreamPrograms.filter(program => program !== 'etcdutl'))
+  const programs = requireUpstream()
   const onUpstream: Runner = ({ name }, onStarted) => runOnUpstream(name, onStarted)
   const missing = selected.flatMap(column => Array.from({ length: runs - readRuns(column.id).length }, () => column))
   return runAll(missing.map(experimentOf), jobs, onUpstream, ({ name }, results) => {

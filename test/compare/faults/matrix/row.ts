@@ -15,6 +15,8 @@ export interface Row {
   readonly name: string
   /** The simulator cannot run this row, because its init containers exit at once, and no container writes files. */
   readonly needsPrograms?: true
+  /** An object, as `RESOURCE/NAME`, that is read when the containers are counted. */
+  readonly reads?: string
   /** The pods of the steps `before` are ready when the timed steps begin. */
   steps(build: ObjectBuilder): Step[]
 }

@@ -6,6 +6,7 @@ import { type Column, defaultDurationS, laterS, recoveryS } from './columns.js'
 import { bystander, ObjectBuilder, victim } from './objects.js'
 import { Observer } from './observer.js'
 import { pathOf } from './paths.js'
+import { readRow, saveBackup } from './restore.js'
 import { firstStepS, type Row, type Step } from './row.js'
 import type { SheetColumn } from './sheets.js'
 
@@ -79,9 +80,11 @@ async function runColumn(probe: Probes, column: SheetColumn): Promise<void> {
   const { rows, faults = [], laterFaults = [], durationS = defaultDurationS } = column
   const build = new ObjectBuilder(plane)
   const steps = rows.flatMap(row => row.steps(build).map(step => ({ row: row.name, step })))
+  const readingRows = rows.filter(({ reads }) => reads !== undefined)
   const webhook = column.webhook && (await webhookOf(probe, column.webhook))
   await pullImage(probe, build)
   await setUp(probe, rows, steps)
+  const restoreBackup = column.restore && (await saveBackup(probe, column.restore))
   const observer = new Observer(probe)
   const startS = plane.nowS() - firstStepS
   const at = (seconds: number) => plane.sleep(Math.max(0, startS + seconds - plane.nowS()))
@@ -98,24 +101,33 @@ async function runColumn(probe: Probes, column: SheetColumn): Promise<void> {
     for (const row of new Set(namespaces))
       observer.note(row, `containers ${moment}: ${namespaces.filter(other => other === row).length}`)
   }
+  const readRows = async (moment: string) => {
+    for (const row of readingRows)
+      for (const fact of await readRow(probe, row)) observer.note(row.name, `${moment}, ${fact}`)
+  }
   const injectFaults = async () => {
     await at(0)
     observer.start()
+    await restoreBackup?.()
     if (webhook) await probe.request('POST', webhookConfigurations, { ...named('matrix'), webhooks: [webhook] })
     await probe.inject(...faults)
     await at(laterS)
     await probe.inject(...laterFaults)
     await at(countAtS)
     await countContainers('during')
+    await readRows('during')
     await at(durationS)
     if (webhook) await probe.request('DELETE', `${webhookConfigurations}/matrix`)
     await probe.heal()
     await at(endSOf(column))
+    if (readingRows.length > 0) await countContainers('afterwards')
+    await readRows('afterwards')
   }
   const timedSteps = steps.filter(({ step }) => step.atS !== 'before').map(performAt)
   await Promise.all([injectFaults(), ...timedSteps]).finally(() => observer.stop())
   // A node that stays down shows a defect of the plane, and its run must not be recorded.
-  await probe.require('the node is ready again', async () => isReady(await probe.get(pathOf(`nodes/${victim}`))))
+  if (column.restore === undefined)
+    await probe.require('the node is ready again', async () => isReady(await probe.get(pathOf(`nodes/${victim}`))))
   for (const { name } of rows) probe.record(name, observer.facts.get(name) ?? {})
 }
 

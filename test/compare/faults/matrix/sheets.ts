@@ -1,9 +1,10 @@
-// The matrix has two sheets. One run holds all rows of one sheet under the faults of one column. Upstream's times
+// The matrix has three sheets. One run holds all rows of one sheet under the faults of one column. Upstream's times
 // depend on the number of pods, so a recorded sheet cannot get further rows.
 
-import { baseline, type Column, columns } from './columns.js'
+import { baseline, type Column, columns, restoreColumns } from './columns.js'
 import { lifecycleRows } from './lifecycle-rows.js'
 import { operationRows } from './operation-rows.js'
+import { restoreRows } from './restore-rows.js'
 import type { Row } from './row.js'
 import { sealedColumns } from './sealed.js'
 
@@ -36,5 +37,6 @@ export const sheetColumns: readonly SheetColumn[] = [
     'operations',
     operationRows,
     columns.filter(({ name }) => operationColumns.includes(name))
-  )
+  ),
+  ...sheetOf('restores', restoreRows, restoreColumns)
 ]

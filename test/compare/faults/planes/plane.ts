@@ -9,7 +9,7 @@ export interface PlaneOptions {
   readonly nodes: number
   /** Upstream's nodes run kube-proxy only if this is set. The simulator has none. */
   readonly hasProxies?: true
-  /** The store can be saved and restored. The simulator's cannot. */
+  /** The control plane is restarted from a backup, which the simulator cannot do. */
   readonly hasBackups?: true
   readonly storeQuotaBytes?: number
 }
@@ -57,6 +57,14 @@ export type PlaneFault =
   /** The target is a node. After `power-off`, it stays down. */
   | { readonly action: 'reboot' | 'power-off'; readonly target: string }
 
+/** A restore during which only the store's members stop. */
+export interface LiveRestore {
+  /** Raises the revision by `revisionBump`, and marks the earlier ones as compacted. */
+  readonly isBumped: boolean
+}
+
+export const revisionBump = 1_000_000_000
+
 export interface Plane {
   nowS(): number
   sleep(seconds: number): Promise<void>
@@ -67,8 +75,8 @@ export interface Plane {
   heal(component?: string): Promise<void>
   /** Resolves to the machine of the store's leader. */
   storeLeader(): Promise<string | undefined>
-  /** Saves a backup, and resolves to a function that restores it and restarts the control plane. */
-  backUp(): Promise<() => Promise<void>>
+  /** Saves a backup, and resolves to a function that restores it. Without `live`, that restarts the control plane. */
+  backUp(): Promise<(live?: LiveRestore) => Promise<void>>
   /** The name of an image that serves HTTP on port 80. */
   readonly webImage: string
   /** The name of an image that has a shell. */

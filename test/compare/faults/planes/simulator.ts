@@ -6,8 +6,17 @@ import { decodeWatchEvents } from '../../../../lib/kubernetes/client/index.js'
 import { ask, open } from '../../../../lib/runtime/actor/index.js'
 import { Cluster } from '../../../simulation/simulated-cluster.js'
 import { configOf, faultOf, healingOf, placeLeaders, startPausedServer } from './kabuki.js'
-import type { Plane, PlaneFault, PlaneOptions, PlaneRequest, PlaneResponse, Status, WatchListener } from './plane.js'
-import { contentTypeOf } from './plane.js'
+import type {
+  LiveRestore,
+  Plane,
+  PlaneFault,
+  PlaneOptions,
+  PlaneRequest,
+  PlaneResponse,
+  Status,
+  WatchListener
+} from './plane.js'
+import { contentTypeOf, revisionBump } from './plane.js'
 
 /**
  * An API server sees the timeout of a message, but not that of an HTTP client. So messages get more than any probe
@@ -120,8 +129,16 @@ export class SimulatedPlane implements Plane {
     return startPausedServer(this)
   }
 
-  backUp(): never {
-    throw new Error('the simulator has no backups')
+  async backUp(): Promise<(live?: LiveRestore) => Promise<void>> {
+    const backup = 'probe'
+    await this.#operateStore({ action: 'save', backup })
+    return live => this.#operateStore({ action: 'restore', backup, bumpRevision: live.isBumped ? revisionBump : 0 })
+  }
+
+  async #operateStore(operation): Promise<void> {
+    const pending = this.#cluster.host.operateStore(operation)
+    while (!pending.done) await this.sleep(0.01)
+    if (pending.value.ok === false) throw new Error(pending.value.error)
   }
 
   async #inject(fault): Promise<void> {

@@ -10,7 +10,7 @@ import { callControl, controlSocketPath } from '../../../../lib/io/control/node/
 import { type RunningCluster, startCluster } from '../../../../lib/testing/index.js'
 import { HttpsClient } from './https-client.js'
 import { configOf, faultOf, healingOf, placeLeaders } from './kabuki.js'
-import { type Plane, type PlaneFault, type PlaneOptions, waitUntil } from './plane.js'
+import { type LiveRestore, type Plane, type PlaneFault, type PlaneOptions, revisionBump, waitUntil } from './plane.js'
 
 const bundle = fileURLToPath(new URL('../../../../bundle/kabuki.js', import.meta.url))
 const kabuki = (...args: string[]) => promisify(execFile)(process.execPath, [bundle, ...args])
@@ -63,11 +63,16 @@ export class ThreadsPlane extends HttpsClient implements Plane {
     return callControl(controlSocketPath(this.#cluster.dataDir), { method: 'status', params: {} }, controlTimeoutMs)
   }
 
-  async backUp(): Promise<() => Promise<void>> {
+  async backUp(): Promise<(live?: LiveRestore) => Promise<void>> {
     const file = join(this.#directory, 'backup')
     const dataDir = join(this.#directory, 'restored')
     await kabuki('store', 'save', file, '--data-dir', this.#cluster.dataDir)
-    return async () => {
+    return async live => {
+      if (live !== undefined) {
+        const bump = live.isBumped ? [`--bump-revision=${revisionBump}`, '--mark-compacted'] : []
+        await kabuki('store', 'restore', file, '--live', ...bump, '--data-dir', this.#cluster.dataDir)
+        return
+      }
       await this.#cluster.stop()
       await kabuki('store', 'restore', file, '--data-dir', dataDir)
       await this.#start({ dataDir })

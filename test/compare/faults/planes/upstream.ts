@@ -8,11 +8,13 @@ import { HttpsClient } from './https-client.js'
 import {
   containerMarker,
   controlMachines,
+  type LiveRestore,
   leasePath,
   type Plane,
   type PlaneFault,
   type PlaneOptions,
   read,
+  revisionBump,
   waitUntil
 } from './plane.js'
 import { apiPort, etcdUrl, podRangeOf, UpstreamCommands } from './upstream-commands.js'
@@ -92,22 +94,23 @@ export class UpstreamPlane extends HttpsClient implements Plane {
     return results.flatMap(({ stdout }) => stdout.split('\0').flatMap(variable => variable.split('=')[1] ?? []))
   }
 
-  /**
-   * The restore follows kubernetes.io: it stops the API servers first, and restarts the other components afterwards.
-   */
-  async backUp(): Promise<() => Promise<void>> {
+  /** Unless the restore is live, it follows kubernetes.io, and stops the API servers and other components too. */
+  async backUp(): Promise<(live?: LiveRestore) => Promise<void>> {
     const [first] = this.#controls
     const file = join(first.directory, 'backup')
     await first.run(['etcdctl', `--endpoints=${etcdUrl(first)}`, 'snapshot', 'save', file])
-    return async () => {
-      const services = [...this.#services.values()].filter(({ machine }) => this.#controls.includes(machine))
-      await Promise.all(services.map(service => service.stop('SIGKILL')))
-      for (const machine of this.#controls) {
+    return async live => {
+      const isStopped = ([name]) => name.startsWith('control-') && (live === undefined || name.endsWith('/store'))
+      const services = [...this.#services].filter(isStopped).map(([, service]) => service)
+      const bump = live?.isBumped ? [`--bump-revision=${revisionBump}`, '--mark-compacted'] : []
+      const restoreMember = async (machine: Machine) => {
         await machine.run(['rm', '-r', 'disk/etcd'])
-        await machine.run(['etcdutl', 'snapshot', 'restore', file, ...this.#commands.memberFlags(machine)])
+        await machine.run(['etcdutl', 'snapshot', 'restore', file, ...bump, ...this.#commands.memberFlags(machine)])
       }
+      await Promise.all(services.map(service => service.stop('SIGKILL')))
+      await Promise.all(this.#controls.map(restoreMember))
       for (const service of services) service.start()
-      await this.#waitForApiServers()
+      if (live === undefined) await this.#waitForApiServers()
     }
   }
 
