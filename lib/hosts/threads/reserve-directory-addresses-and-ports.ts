@@ -79,8 +79,7 @@ export async function claimHostResources(options: HostResourceOptions): Promise<
     const dataDirGuard = temporary && guard(temporary.path)
     if (temporary !== undefined) releasers.push(() => temporary.remove())
     const dataDir = temporary?.path ?? (options.dataDir as string)
-    // `rmdir` removes the directory only if it is empty.
-    if (!fs.existsSync(dataDir)) releasers.push(() => fs.promises.rmdir(dataDir).catch(() => undefined))
+    if (!fs.existsSync(dataDir)) releasers.push(() => removeIfUnused(dataDir).catch(() => undefined))
     releasers.push(await holdDataDir(dataDir, options.handleControl))
     for (const folder of controlFoldersOf(path.resolve(dataDir))) guard(folder)
     if (temporary !== undefined || options.skipsSyncs) releasers.push(skipSyncsIn(dataDir))
@@ -158,4 +157,10 @@ class TemporaryDirectory {
       this.preservedEntry === undefined ? [''] : fs.readdirSync(this.path).filter(name => name !== this.preservedEntry)
     for (const name of toRemove) removeTree(path.join(this.path, name))
   }
+}
+
+/** A start that is rejected leaves no new directory behind. */
+async function removeIfUnused(dataDir: string): Promise<void> {
+  const names = await fs.promises.readdir(dataDir)
+  if (names.every(name => name === '.gitignore')) await fs.promises.rm(dataDir, { recursive: true })
 }
