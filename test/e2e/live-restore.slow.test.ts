@@ -3,6 +3,7 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
+import { TraceReader } from '../../lib/runtime/trace/index.js'
 import { statusOf, TestCluster, until } from './cli-cluster-harness.js'
 
 t.test('a live restore can be undone, and survives a restart and damaged members', { timeout: 300_000 }, async t => {
@@ -47,10 +48,25 @@ t.test('a live restore can be undone, and survives a restart and damaged members
   })
   t.notMatch(await cluster.kabukiOk('status'), /restarted/, 'a rejected restore stops no member')
 
+  const tracedPods = async () => {
+    await cluster.kabukiOk('trace', 'save', `${file}.trace`)
+    const records: any[] = new TraceReader().parseChunk(readFileSync(`${file}.trace`, 'utf8'))
+    const versions = records.filter(({ what, key }) => what === 'object' && key.startsWith('pods/'))
+    const latest = new Map(versions.map(({ key, object }) => [key, object]))
+    return [...latest.values()]
+      .filter(Boolean)
+      .map(({ metadata }) => metadata.name)
+      .join()
+  }
+  await until('the dashboard has the pod', async () => (await tracedPods()) === 'lost')
+
   const first = await restore(file)
   t.ok(first.revision < first.previousRevision)
   t.strictSame([await hasPod(), await listPods(), await runsPod()], [false, ['lost'], true], 'caches keep the lost pod')
   t.match(await cluster.kabukiOk('why', 'pod/lost'), /You restored the store from backup\.db.*removed the pod/s)
+
+  await cluster.kubectl('run', 'unseen', '--image=nginx')
+  await until('the dashboard follows the restored store', async () => (await tracedPods()) === 'unseen')
 
   await restore(first.previousFile, ...bump(1_000))
   t.ok(await hasPod(), 'the saved state undoes the restore')
