@@ -2,14 +2,14 @@
 # documentation recommends for Kubernetes. Every watch then expires, and its client lists again.
 question: The same restore bumps the revision. Is the pod's room free again?
 answer: Yes. The kubelet's watch expires, its new list lacks the pod, and it stops that pod.
-cluster: { nodes: 1, stores: 1, nodeCapacity: { cpu: "4" } }
+cluster: { nodes: 1, stores: 1 }
 steps:
   - store: { save: nightly }
   - apply:
       - apiVersion: v1
         kind: Pod
         metadata: { name: forgotten }
-        spec: { containers: [{ name: main, image: nginx, resources: { requests: { cpu: 3 } } }] }
+        spec: { containers: [{ name: main, image: nginx, resources: { requests: { cpu: 5 } } }] }
   - wait: { get: pod/forgotten, condition: Ready }
   - store: { restore: nightly, bumpRevision: 1000000000, markCompacted: true }
   - fault: { action: kill, targets: [control-0/apiserver] }
@@ -22,6 +22,6 @@ steps:
       - apiVersion: v1
         kind: Pod
         metadata: { name: next }
-        spec: { containers: [{ name: main, image: nginx, resources: { requests: { cpu: 3 } } }] }
+        spec: { containers: [{ name: main, image: nginx, resources: { requests: { cpu: 5 } } }] }
   - name: "outcome: the next pod runs"
     wait: { get: pod/next, condition: Ready }

@@ -11,14 +11,14 @@
 #   kabuki playground '#incident=forgotten-pod'
 question: The store is restored from a backup that lacks a running pod. Is the pod's room free again?
 answer: No. The kubelet never hears of the restore, so it keeps the pod and fails the next one as OutOfcpu.
-cluster: { nodes: 1, stores: 1, nodeCapacity: { cpu: "4" } }
+cluster: { nodes: 1, stores: 1 }
 steps:
   - store: { save: nightly }
   - apply:
       - apiVersion: v1
         kind: Pod
         metadata: { name: forgotten }
-        spec: { containers: [{ name: main, image: nginx, resources: { requests: { cpu: 3 } } }] }
+        spec: { containers: [{ name: main, image: nginx, resources: { requests: { cpu: 5 } } }] }
   - wait: { get: pod/forgotten, condition: Ready }
   - store: { restore: nightly }
   - fault: { action: kill, targets: [control-0/apiserver] }
@@ -32,7 +32,7 @@ steps:
       - apiVersion: v1
         kind: Pod
         metadata: { name: next }
-        spec: { containers: [{ name: main, image: nginx, resources: { requests: { cpu: 3 } } }] }
+        spec: { containers: [{ name: main, image: nginx, resources: { requests: { cpu: 5 } } }] }
   - name: "symptom: the kubelet rejects a pod on a node that looks empty"
     wait: { get: pod/next, where: { status.reason: OutOfcpu } }
   - why: pod/forgotten

@@ -60,6 +60,7 @@ const symptoms = {
   'dead-aggregated-api': 'The Namespace stays Terminating',
   'dead-webhook': 'controller-manager has no leader',
   'flapping-link': 'There is no leader',
+  'forgotten-pod': 'OutOfcpu',
   'kubelet-gets-old-list': 'had listed it from a stale cache',
   'nodes-lose-control-plane': 'left the Service without a ready endpoint',
   'out-of-cpu-storm': 'OutOfcpu',
