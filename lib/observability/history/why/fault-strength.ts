@@ -6,13 +6,15 @@ import type { History } from './history.js'
 
 /** A request takes several round trips and syncs, and waits behind others, so a delay can count this many times. */
 const delaysPerTimeoutMax = 16
+/** A failure can be recorded right after its request began, but no component's timeout is shorter than this. */
+const timeoutMsMin = 50
 /** The drops of a link that loses this much may have left the record, and need not be looked up. */
 const certainLossShare = 0.5
 /** Every timeout is at least this many times as long as the interval of its heartbeat. */
 const harmfulRate = 2
 
 const isLong = (delayMs: number, { fromMs, toMs }: Period): boolean =>
-  delayMs > 0 && delayMs * delaysPerTimeoutMax >= toMs - fromMs
+  delayMs * delaysPerTimeoutMax >= Math.max(timeoutMsMin, toMs - fromMs)
 
 /** Returns whether a fault kept messages between two actors from arriving in time. */
 export function blocksMessages(history: History, span: FaultSpan, a: string, b: string, period: Period): boolean {
