@@ -10,6 +10,7 @@ const sha256Bytes = 32
 const paddedTo = 512
 
 export function readBackup(file: string): SnapshotContent {
+  if (!fs.existsSync(file)) throw new Error(`${file} does not exist`)
   if (!fs.statSync(file).isFile()) throw new Error(`${file} is not a backup from \`kabuki store save\``)
   const content = readSnapshotChunks(readFileChunks(file))
   if (isSnapshotError(content)) throw new Error(`${file} cannot be restored: ${content.reason}`)
