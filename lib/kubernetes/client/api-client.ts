@@ -185,7 +185,7 @@ export class ApiClient {
     const target = options.subresource === undefined ? { namespace } : { namespace, name }
     const path = resourcePath(resource, target, options.subresource) + this.#writeQuery(options)
     const call = this.call<T>('POST', path, withTypeMeta(resource, object), options, [resource, object.metadata])
-    return this.#recordWrite(resource, {}, options, call)
+    return this.#recordCreation(resource, options, call)
   }
 
   /** Creates an object without parsing the created object in the response. */
@@ -325,6 +325,19 @@ export class ApiClient {
   #objectOf([resource, { namespace = '', name }]: Subject): ApiObject {
     const metadata = { namespace, name: name ?? `#${++this.#unnamedCount}` }
     return { apiVersion: apiVersionOf(resource), kind: resource.kind, metadata }
+  }
+
+  *#recordCreation<T extends ApiObject>(
+    resource: Resource,
+    options: WriteOptions,
+    call: Flow<ApiResult<T>>
+  ): Flow<ApiResult<T>> {
+    const { writes } = this.#options
+    const cachedRevision = writes?.cachedRevisionOf(resource) ?? 0
+    const result = yield* call
+    if (options.dryRun !== true && result.ok && result.value?.kind === resource.kind)
+      writes?.record(resource, { outcome: 'created', object: result.value, cachedRevision })
+    return result
   }
 
   *#recordWrite<T extends ApiObject>(

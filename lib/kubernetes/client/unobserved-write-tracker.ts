@@ -16,6 +16,8 @@ import type { Resource } from './resource.js'
 /** The outcome that the server reported for a write of one object. */
 export type TrackedWrite =
   | { readonly outcome: 'stored'; readonly object: ApiObject }
+  /** `cachedRevision` is the result of `cachedRevisionOf` from before the request. */
+  | { readonly outcome: 'created'; readonly object: ApiObject; readonly cachedRevision: number }
   /**
    * `deleted` means that the object was deleted or is terminating. `missing` means that the server has no such object.
    */
@@ -55,6 +57,14 @@ export class WriteTracker {
       this.#unobserved.set(informer, stillPending ?? [])
     }
     informer.addHandler({ listed })
+  }
+
+  /** Returns the highest revision that an informer of a resource has reached, or 0 if there is none. */
+  cachedRevisionOf({ group, plural }: Resource): number {
+    let revision = 0
+    for (const { resource, resourceVersion } of this.#unobserved.keys())
+      if (resource.plural === plural && resource.group === group) revision = Math.max(revision, Number(resourceVersion))
+    return revision
   }
 
   record({ group, plural }: Resource, write: TrackedWrite): void {
@@ -100,11 +110,16 @@ export class WriteTracker {
 }
 
 function isReflectedIn({ store, resourceVersion }: Informer<ApiObject>, write: TrackedWrite): boolean {
-  const metadata = write.outcome === 'stored' ? write.object.metadata : write.metadata
+  const metadata = 'object' in write ? write.object.metadata : write.metadata
   const found = store.get(objectKey(metadata))
   const cached = found?.metadata.uid === metadata.uid ? found : undefined
-  if (write.outcome !== 'stored') return cached === undefined || (write.outcome === 'deleted' && isBeingDeleted(cached))
-  if (Number(resourceVersion) < Number(write.object.metadata.resourceVersion)) return false
+  if (!('object' in write)) return cached === undefined || (write.outcome === 'deleted' && isBeingDeleted(cached))
+  const revision = Number(write.object.metadata.resourceVersion)
+  // A creation gets a revision that an informer had already reached only if the store was restored without a bump. The
+  // informer's revision then proves nothing. Updates do not wait in that case, since upstream expects only creations
+  // and deletions.
+  if (write.outcome === 'created' && revision <= write.cachedRevision) return cached !== undefined
+  if (Number(resourceVersion) < revision) return false
   // A write that removes the last finalizer deletes the object, and its response may have the revision of the previous
   // state.
   return cached === undefined || !isBeingDeleted(write.object) || hasFinalizers(write.object) || !hasFinalizers(cached)

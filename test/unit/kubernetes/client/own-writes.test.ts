@@ -95,3 +95,14 @@ t.test('after a write gets 404, the informer is given up to five minutes to see 
   wait(10_000)
   t.strictSame([before, isSeen()], [false, true])
 })
+
+t.test('a creation that reuses a revision of the informer is pending until its object is cached', async t => {
+  const { history, wait, write, isSeen } = start()
+  history.lag = { collection: '/configmaps', ms: 600_000 }
+  history.revision -= 50 // A restore without a bump does this.
+  write(creation)
+  wait(290_000)
+  const before = isSeen()
+  wait(10_000)
+  t.strictSame([before, isSeen()], [false, true])
+})

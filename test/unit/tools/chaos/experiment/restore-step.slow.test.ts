@@ -51,6 +51,26 @@ t.test('without a bump, a write is not seen until the store has passed the lost 
   t.strictSame(await run(steps, { nodes: 1, stores: 1 }), [])
 })
 
+t.test('without a bump, a ReplicaSet creates no surplus pod while its watch of pods is silent', async t => {
+  const labels = { app: 'web' }
+  const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod('web').spec } }
+  const steps = [
+    { apply: { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata: { name: 'web' }, spec } },
+    { wait: { get: 'pods', condition: 'Ready', count: 1 } },
+    { store: { save: 'early' } },
+    { apply: [...Array.from({ length: 400 }, (_, index) => configMap(`lost-${index}`)), pod('lost')] },
+    restore('early', 0),
+    { fault: { action: 'kill', targets: ['control-0/apiserver'] } },
+    { wait: '10s' },
+    { patch: 'replicaset/web', with: { spec: { replicas: 2 } } },
+    { wait: '10s' },
+    { patch: 'replicaset/web', with: { metadata: { labels: { synced: 'again' } } } },
+    { wait: '10s' },
+    { expect: { get: 'pods', count: 2 } }
+  ]
+  t.strictSame(await run(steps, { nodes: 1, stores: 1 }), [])
+})
+
 t.test('the parser says what a restore lacks', async t => {
   const saves = Array.from({ length: 11 }, (_, index) => ({ store: { save: `b${index}` } }))
   for (const [steps, message] of [
