@@ -3,7 +3,7 @@
 
 import t from 'tap'
 import { Probes } from '../compare/faults/experiment.js'
-import { columnResultsOf, judgeColumn } from '../compare/faults/matrix/judge-column.js'
+import { type Cell, columnResultsOf, formatCellMisses, judgeColumn } from '../compare/faults/matrix/judge-column.js'
 import { isKnownDifference } from '../compare/faults/matrix/known-differences.js'
 import { isRecorded } from '../compare/faults/matrix/recording.js'
 import { experimentOf } from '../compare/faults/matrix/run-column.js'
@@ -13,6 +13,7 @@ import { SimulatedPlane } from '../compare/faults/planes/simulator.js'
 
 const open = sheetColumns.filter(({ name }) => !sealedColumns.includes(name))
 const results = new Map()
+const judged: Cell[] = []
 
 t.setTimeout(1_200_000)
 
@@ -22,11 +23,13 @@ for (const column of open.filter(isRecorded))
     const experiment = experimentOf(column)
     const run = await Probes.run(experiment, new SimulatedPlane(experiment, 1))
     results.set(column.id, columnResultsOf(column.id, run))
-    const cells = judgeColumn(column, results, true).filter(
-      cell => !isSealed(cell) && !isKnownDifference(cell, 'simulator')
-    )
+    const openCells = judgeColumn(column, results, true).filter(cell => !isSealed(cell))
+    judged.push(...openCells)
+    const cells = openCells.filter(cell => !isKnownDifference(cell, 'simulator'))
     t.strictSame(
       cells.flatMap(({ row, details }) => details.map(detail => `${row}: ${detail}`)),
       []
     )
   })
+
+t.test('the known differences are reported as misses', async t => t.comment(formatCellMisses(judged, 'simulator')))

@@ -8,6 +8,7 @@
 // - `--verbose` also prints the probes that match.
 
 import { parseArgs } from 'node:util'
+import { formatMisses } from '../../support/misses.js'
 import { type Experiment, Probes } from './experiment.js'
 import { experiments } from './experiments/index.js'
 import { knownDifferences } from './known-differences.js'
@@ -98,5 +99,6 @@ export async function compareFaults(args: string[]): Promise<boolean> {
   })
   const total = counts.matches + counts.known + counts.differs
   console.log(`${counts.matches} of ${total} probes match: ${counts.known} known differences, ${counts.differs} others`)
+  console.log(formatMisses(total - counts.matches, total, `probes ${values.sim ? 'in the simulator' : 'on threads'}`))
   return hasUpstreamRun && hasKabukiRun && counts.differs === 0
 }

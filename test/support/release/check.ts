@@ -1,59 +1,52 @@
 // `npm run release:check` runs the checks that this version has not yet passed, and prints the table of all checks. The
-// exit code is 0 if every part has passed.
+// exit code is 0 if every part has run and none has failed.
 //
-// A result is kept across commits. Parts that are named run again, unless they have passed on this source. With
-// `--exact`, only results on this source and this version of Node count. `--table` runs nothing.
+// The results are in `results.json`, and are kept across commits. Parts that are named run again, unless they have
+// passed on this source. `--table` runs nothing.
 
-import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { releaseJobs, selectJobs } from './jobs.js'
 import { runRecorded } from './recorded-run.js'
-import { attemptsOn, formatTable, type Revision, resultOf } from './results.js'
+import { attemptsOn, formatSeconds, formatTable, missesOf, resultOf } from './results.js'
+import { currentRevision, hasSourceChanged, resultsFile } from './revision.js'
 
-const { values, positionals } = parseArgs({
-  options: { table: { type: 'boolean' }, exact: { type: 'boolean' } },
-  allowPositionals: true
-})
+const { values, positionals } = parseArgs({ options: { table: { type: 'boolean' } }, allowPositionals: true })
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(130))
 // These would select tests, record new expectations, or turn a missing prerequisite into a failure.
 for (const name of Object.keys(process.env))
   if (/^(CI|ONLY|PLANS|SEED|TAP_.*|KABUKI_(?!TEST_TOOLS$).*)$/.test(name)) delete process.env[name]
 
-const git = (...args: string[]): string => execFileSync('git', args, { encoding: 'utf8' }).trim()
-const currentSource = (): string => git('rev-parse', 'HEAD^{tree}').slice(0, 12)
-const revision: Revision = {
-  commit: git('rev-parse', '--short=9', 'HEAD'),
-  source: currentSource(),
-  node: process.versions.node
-}
+const revision = currentRevision()
 
 function checkSource(): void {
-  if (currentSource() === revision.source && git('status', '--porcelain') === '') return
+  if (!hasSourceChanged(revision)) return
   console.error('The source has changed. Commit or undo the changes, and run the check again.')
   process.exit(2)
 }
 
-checkSource()
+if (!values.table) checkSource()
 const { version } = JSON.parse(readFileSync('package.json', 'utf8'))
-const recorded = await runRecorded(values.table ? [] : selectJobs(releaseJobs, positionals), {
-  folder: `dist/cache/release/${version}`,
+const attempts = await runRecorded(values.table ? [] : selectJobs(releaseJobs, positionals), {
+  file: resultsFile,
+  version,
+  logFolder: `dist/cache/release/${version}`,
   revision,
-  repeatsOlder: values.exact || positionals.length > 0,
+  repeatsOlder: positionals.length > 0,
   print: console.log,
   checkSource
 })
-const attempts = values.exact ? attemptsOn(revision, recorded) : recorded
 const result = resultOf(releaseJobs, attempts)
-const current = attemptsOn(revision, recorded)
+const current = attemptsOn(revision, attempts)
 const hasOlderPasses = releaseJobs.some(
   job => resultOf([job], attempts) === 'passed' && resultOf([job], current) !== 'passed'
 )
 const olderPassesNote = `
 Some parts passed on another commit or Node. Repeat those that the changes since
 can affect, with \`npm run release:check -- PART\`.`
+const hasMisses = missesOf(releaseJobs, attempts).length > 0
 const verdicts = {
-  passed: 'Every part passed.',
+  passed: hasMisses ? 'No part failed, but those marked "missed" differ from upstream.' : 'Every part passed.',
   failed: 'Some parts failed.',
   'not run':
     'Some parts have not run. Run the check again to continue. If a prerequisite is\nmissing, run test/support/release/install-prerequisites first.'
@@ -66,4 +59,5 @@ ${formatTable(releaseJobs, attempts)}
 ${verdicts[result]}${hasOlderPasses ? olderPassesNote : ''}
 Not run here: the tests on a real Windows PC and on a Mac. Only they cover
 what Wine cannot do: access lists, junctions, UDP and batch file arguments.`)
+if (!values.table) console.log(`\nThis run took ${formatSeconds(Math.round(process.uptime()))}. Commit ${resultsFile}.`)
 process.exitCode = result === 'passed' ? 0 : 1

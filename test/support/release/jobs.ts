@@ -56,7 +56,7 @@ const conformanceJobs = kubernetesVersions.map(version => {
   const program = join(tools, `e2e-${version}.test`)
   return step(`conformance-${version}`, [node, 'dist/test/compare/conformance.js', program], {
     variables: { KABUKI_KUBERNETES_VERSION: version },
-    missing: !existsSync(program) && `there is no ${program}`,
+    missing: !existsSync(program) && `there is no e2e-${version}.test`,
     runsAlone: true
   })
 })

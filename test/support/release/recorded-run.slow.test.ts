@@ -1,12 +1,15 @@
 // Tests the release check's results with small jobs that go through the real TAP reporter.
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
+import { formatMisses } from '../misses.js'
 import { runRecorded } from './recorded-run.js'
 import { attemptsOn, formatTable, resultOf, unallowedSkips } from './results.js'
+import { currentRevision, hasSourceChanged, resultsFile } from './revision.js'
 
 const runner = fileURLToPath(new URL('../runner/main.js', import.meta.url))
 const scripts = mkdtempSync(join(tmpdir(), 'kabuki-jobs-'))
@@ -19,6 +22,7 @@ function job(name: string, script: string, more = {}) {
 }
 const prints = (line: string) => `console.log('${line}\\n# { total: 1 }');`
 const print = () => {}
+const savedIn = (folder: string) => ({ file: join(folder, 'results.json'), logFolder: folder })
 
 t.test('a job passes only if it finishes without a failure or a missing prerequisite', async t => {
   const rows = [
@@ -31,7 +35,7 @@ t.test('a job passes only if it finishes without a failure or a missing prerequi
     [job('cannot start', prints('ok 1 - a'), { missing: 'there is no go' }), 'not run']
   ]
   const jobs = rows.map(([job]) => job)
-  const attempts = await runRecorded(jobs, { folder: t.testdir(), print })
+  const attempts = await runRecorded(jobs, { ...savedIn(t.testdir()), print })
   for (const [job, result] of rows) t.equal(resultOf([job], attempts), result, job.name)
   t.equal(resultOf([jobs[0], job('never started', '')], attempts), 'not run')
   t.match(formatTable(jobs, attempts), /^skips +not run +0 of 1 .*there is no wine.*there is no go/ms)
@@ -44,9 +48,9 @@ t.test('a second run repeats only what has not passed, and still reports the fai
     job('steady', `fs.appendFileSync(${JSON.stringify(runs)}, 'x'); ${prints('ok 1 - a')}`),
     job('flaky', `if (fs.existsSync(${JSON.stringify(fix)})) ${prints('ok 1 - a')}`)
   ]
-  t.equal(resultOf(jobs, await runRecorded(jobs, { folder, print })), 'failed')
+  t.equal(resultOf(jobs, await runRecorded(jobs, { ...savedIn(folder), print })), 'failed')
   writeFileSync(fix, '')
-  const attempts = await runRecorded(jobs, { folder, print })
+  const attempts = await runRecorded(jobs, { ...savedIn(folder), print })
   t.equal(readFileSync(runs, 'utf8'), 'x')
   t.match(formatTable(jobs, attempts), /^flaky +passed .*^flaky failed before it passed/ms)
 })
@@ -56,23 +60,23 @@ t.test('a pass is kept across commits until its part is repeated, and the table 
   const first = { commit: 'aaa', source: 'a', node: '24.0.0' }
   const second = { commit: 'bbb', source: 'b', node: '24.0.0' }
   const jobs = [job('one', prints('ok 1 - a'), { part: 'pair' }), job('two', prints('ok 1 - a'), { part: 'pair' })]
-  await runRecorded(jobs, { folder, print, revision: first })
+  await runRecorded(jobs, { ...savedIn(folder), print, revision: first })
 
-  const kept = await runRecorded(jobs, { folder, print, revision: second })
+  const kept = await runRecorded(jobs, { ...savedIn(folder), print, revision: second })
   t.equal(kept.one.length, 1, 'the job does not run again')
   t.match(formatTable(jobs, kept), /^pair +passed +2 of 2 .* aaa, Node 24.0.0$/m)
-  t.equal(resultOf(jobs, attemptsOn(second, kept)), 'not run', 'an exact check does not count the pass')
-  t.equal(resultOf(jobs, attemptsOn({ ...first, node: '26.0.0' }, kept)), 'not run', 'nor does it count another Node')
+  t.equal(resultOf(jobs, attemptsOn(second, kept)), 'not run', 'the pass is not on the new source')
+  t.equal(resultOf(jobs, attemptsOn({ ...first, node: '26.0.0' }, kept)), 'not run', 'nor is it on another Node')
 
-  const half = await runRecorded([jobs[0]], { folder, print, revision: second, repeatsOlder: true })
+  const half = await runRecorded([jobs[0]], { ...savedIn(folder), print, revision: second, repeatsOlder: true })
   t.match(formatTable(jobs, half), / aaa, /, 'a part is as old as its oldest pass')
-  const whole = await runRecorded(jobs, { folder, print, revision: second, repeatsOlder: true })
+  const whole = await runRecorded(jobs, { ...savedIn(folder), print, revision: second, repeatsOlder: true })
   t.match(formatTable(jobs, whole), / bbb, /)
   t.equal(whole.one.length, 2, 'a job that passed on this source is not repeated')
 
   const broken = job('one', prints('not ok 1 - a'), { part: 'pair' })
   const third = { commit: 'ccc', source: 'c', node: '24.0.0' }
-  const failed = await runRecorded([broken], { folder, print, revision: third, repeatsOlder: true })
+  const failed = await runRecorded([broken], { ...savedIn(folder), print, revision: third, repeatsOlder: true })
   t.match(formatTable(jobs, failed), /^pair +failed +1 of 2 .* bbb, /m, 'an older pass does not hide a failure')
 })
 
@@ -81,14 +85,17 @@ t.test('a result is not saved if the source has changed meanwhile', async t => {
   const checkSource = () => {
     throw new Error('changed')
   }
-  await t.rejects(runRecorded([job('passes', prints('ok 1 - a'))], { folder, print, checkSource }), /changed/)
-  t.strictSame(await runRecorded([], { folder, print }), {})
+  await t.rejects(
+    runRecorded([job('passes', prints('ok 1 - a'))], { ...savedIn(folder), print, checkSource }),
+    /changed/
+  )
+  t.strictSame(await runRecorded([], { ...savedIn(folder), print }), {})
 })
 
 t.test("a job does not inherit the folders that npm chose for the check's own user", async t => {
   t.intercept(process, 'env', { value: { ...process.env, npm_config_cache: 'private' } })
   const jobs = [job('packs', `if (!process.env.npm_config_cache) ${prints('ok 1 - a')}`)]
-  t.equal(resultOf(jobs, await runRecorded(jobs, { folder: t.testdir(), print })), 'passed')
+  t.equal(resultOf(jobs, await runRecorded(jobs, { ...savedIn(t.testdir()), print })), 'passed')
 })
 
 t.test('a missing prerequisite counts unless the user allows it', async t => {
@@ -96,4 +103,48 @@ t.test('a missing prerequisite counts unless the user allows it', async t => {
   t.strictSame(unallowedSkips(attempts), ['there is no wine', 'this needs root'])
   t.strictSame(unallowedSkips(attempts, 'wine'), ['this needs root'])
   t.strictSame(unallowedSkips(attempts, '.'), [])
+})
+
+t.test('a known difference from upstream fails no job, but the table reports it as a miss', async t => {
+  const compares = (name: string, count: number) =>
+    job(name, prints(`    # ${formatMisses(count, 9, 'cells')}\\nok 1 - a`))
+  const jobs = [compares('differs', 2), compares('matches', 0)]
+  const attempts = await runRecorded(jobs, { ...savedIn(t.testdir()), print })
+  t.equal(resultOf(jobs, attempts), 'passed')
+  t.match(
+    formatTable(jobs, attempts),
+    /^differs +missed .*\n {2}2 of 9 cells differ from upstream\nmatches +passed .*$/m
+  )
+})
+
+t.test('the results of another version do not count', async t => {
+  const saved = { ...savedIn(t.testdir()), print }
+  await runRecorded([job('passes', prints('ok 1 - a'))], { ...saved, version: '1.0.0' })
+  t.strictSame(Object.keys(await runRecorded([], { ...saved, version: '1.0.0' })), ['passes'])
+  t.strictSame(await runRecorded([], { ...saved, version: '1.1.0' }), {})
+})
+
+t.test('the results are no change of the source, whether they are committed or not', async t => {
+  const checkout = t.testdir({ 'code.ts': '' })
+  const git = (...args: string[]) =>
+    execFileSync('git', ['-c', 'user.name=test', '-c', 'user.email=test@example.com', ...args], { cwd: checkout })
+  const commit = () => {
+    git('add', '.')
+    git('commit', '-m', 'Change')
+  }
+  const results = join(checkout, resultsFile)
+  mkdirSync(dirname(results), { recursive: true })
+  writeFileSync(results, '')
+  git('init', '-q')
+  commit()
+  const revision = currentRevision(checkout)
+  for (const [file, isSource] of [
+    [results, false],
+    [join(checkout, 'code.ts'), true]
+  ] as const) {
+    writeFileSync(file, 'changed')
+    t.equal(hasSourceChanged(revision, checkout), isSource, 'before the commit')
+    commit()
+    t.equal(hasSourceChanged(revision, checkout), isSource, 'after the commit')
+  }
 })

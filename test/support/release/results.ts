@@ -1,19 +1,26 @@
 // Decides the result of each job and part, and formats the table. A part passes only if all of its jobs have passed.
+// A job also passes with known differences from upstream, but the table reports those as misses.
+
+import { findMisses } from '../misses.js'
 
 export interface Attempt {
   readonly result: 'passed' | 'failed' | 'not run'
   readonly seconds: number
+  readonly cpuSeconds?: number
   /** The prerequisites that were missing. */
-  readonly missing: readonly string[]
+  readonly missing?: readonly string[]
+  /** Each says how many results differ from upstream. */
+  readonly misses?: readonly string[]
+  /** Only a failure needs its log. */
   readonly log?: string
   readonly revision?: Revision
-  readonly endedMs?: number
+  readonly ended?: string
 }
 
 /** What an attempt ran on. */
 export interface Revision {
   readonly commit: string
-  /** The hash of the commit's tree. It depends only on the files, so a reworded commit has the same one. */
+  /** A hash of the commit's files, so a reworded commit has the same one. */
   readonly source: string
   readonly node: string
 }
@@ -26,14 +33,23 @@ export interface NamedJob {
 /** Every attempt, by the name of its job, oldest first. */
 export type Attempts = Readonly<Record<string, readonly Attempt[]>>
 
-/** Reads the skips that test/support/runner/report.ts lists. Those that match `maySkip` are covered in another way. */
-export function judge(exitCode: number | null, output: string, maySkip?: RegExp): Pick<Attempt, 'result' | 'missing'> {
+const unlessEmpty = (list: readonly string[]) => (list.length > 0 ? list : undefined)
+
+/**
+ * Reads the skips that test/support/runner/report.ts lists, and the lines of test/support/misses.ts. Skips that match
+ * `maySkip` are covered in another way.
+ */
+export function judge(exitCode: number | null, output: string, maySkip?: RegExp): Omit<Attempt, 'seconds'> {
   const lists = [...output.matchAll(/^Skipped for missing prerequisites:\n((?:- .*\n)+)/gm)]
   const reasons = lists.flatMap(([, list]) => list.trimEnd().split('\n')).map(line => line.slice(2))
-  const missing = [...new Set(reasons)].filter(reason => maySkip?.test(reason) !== true)
-  if (exitCode !== 0) return { result: 'failed', missing }
-  return { result: missing.length > 0 ? 'not run' : 'passed', missing }
+  const missing = unlessEmpty([...new Set(reasons)].filter(reason => maySkip?.test(reason) !== true))
+  const misses = unlessEmpty(findMisses(output))
+  if (exitCode !== 0) return { result: 'failed', missing, misses }
+  return { result: missing === undefined ? 'passed' : 'not run', missing, misses }
 }
+
+export const missesOf = (jobs: readonly NamedJob[], attempts: Attempts): string[] =>
+  jobs.flatMap(({ name }) => attempts[name]?.at(-1)?.misses ?? [])
 
 export function resultOf(jobs: readonly NamedJob[], attempts: Attempts): Attempt['result'] {
   const results = jobs.map(({ name }) => attempts[name]?.at(-1)?.result)
@@ -60,28 +76,43 @@ export const attemptsOn = (revision: Revision, attempts: Attempts): Attempts =>
 function lastPassOf(jobs: readonly NamedJob[], attempts: Attempts): Revision | undefined {
   const passes = jobs.map(({ name }) => attempts[name]?.findLast(({ result }) => result === 'passed'))
   if (passes.includes(undefined)) return undefined
-  return passes.sort((a, b) => a.endedMs - b.endedMs)[0].revision
+  return passes.sort((a, b) => a.ended.localeCompare(b.ended))[0].revision
 }
 
 export const formatSeconds = (seconds: number): string =>
   `${Math.floor(seconds / 60)}m${String(seconds % 60).padStart(2, '0')}s`
 
+function formatRow([part, result, count, time, cpuTime, lastPass]: readonly string[]): string {
+  const times = `${time.padStart(9)}${cpuTime.padStart(9)}`
+  return `${part.padEnd(18)}${result.padEnd(8)}${count.padStart(8)}${times}   ${lastPass}`.trimEnd()
+}
+
+/** Returns a part's row, and below it a line for each count of misses. */
+function rowsOf(part: string, jobs: readonly NamedJob[], attempts: Attempts): string[] {
+  const last = jobs.flatMap(({ name }) => attempts[name]?.at(-1) ?? [])
+  const passed = last.filter(({ result }) => result === 'passed').length
+  const total = (field: 'seconds' | 'cpuSeconds'): string =>
+    formatSeconds(last.reduce((sum, attempt) => sum + (attempt[field] ?? 0), 0))
+  const result = resultOf(jobs, attempts)
+  const misses = missesOf(jobs, attempts)
+  const revision = lastPassOf(jobs, attempts)
+  const row = formatRow([
+    part,
+    result === 'passed' && misses.length > 0 ? 'missed' : result,
+    `${passed} of ${jobs.length}`,
+    total('seconds'),
+    total('cpuSeconds'),
+    revision === undefined ? '' : `${revision.commit}, Node ${revision.node}`
+  ])
+  return [row, ...misses.map(miss => `  ${miss}`)]
+}
+
 export function formatTable(jobs: readonly NamedJob[], attempts: Attempts): string {
   const hasRevisions = Object.values(attempts).some(all => all.some(({ revision }) => revision !== undefined))
-  const row = (part: string, result: string, count: string, time: string, lastPass: string): string =>
-    `${part.padEnd(20)}${result.padEnd(9)}${count.padStart(8)}${time.padStart(9)}${hasRevisions ? `   ${lastPass}` : ''}`
-  const rows = [...new Set(jobs.map(({ part }) => part))].map(part => {
-    const own = jobs.filter(job => job.part === part)
-    const last = own.flatMap(({ name }) => attempts[name]?.at(-1) ?? [])
-    const passed = last.filter(({ result }) => result === 'passed').length
-    const seconds = last.reduce((sum, attempt) => sum + attempt.seconds, 0)
-    const revision = lastPassOf(own, attempts)
-    const lastPass = revision === undefined ? '-' : `${revision.commit}, Node ${revision.node}`
-    return row(part, resultOf(own, attempts), `${passed} of ${own.length}`, formatSeconds(seconds), lastPass)
-  })
+  const rows = [...Map.groupBy(jobs, ({ part }) => part)].flatMap(([part, own]) => rowsOf(part, own, attempts))
   const notes = jobs.flatMap(({ name }) => notesOn(name, attempts[name] ?? []))
   return [
-    row('PART', 'RESULT', 'JOBS', 'TIME', 'LAST PASSED ON'),
+    formatRow(['PART', 'RESULT', 'JOBS', 'TIME', 'CPU', hasRevisions ? 'LAST PASSED ON' : '']),
     ...rows,
     ...(notes.length > 0 ? ['', ...notes] : [])
   ].join('\n')

@@ -54,9 +54,8 @@ export async function runJobs(
   const runForeground = async (): Promise<void> => {
     await runSideBySide(foreground, run)
     for (const job of runnable) if (job.runsAlone) await run(job, 0)
-    await runBackground(backgroundSlots[1])
   }
-  await Promise.all([runBackground(backgroundSlots[0]), runForeground()])
+  await Promise.all([...backgroundSlots.map(runBackground), runForeground()])
 }
 
 async function runSideBySide(jobs: readonly Job[], run: Run): Promise<void> {
@@ -96,6 +95,18 @@ function killGroupLater(pid: number): void {
   })
 }
 
+let endedChildrenTicks = 0
+
+/** Returns the CPU time of the processes that have ended since the last call. It omits those that a job detached. */
+function takeCpuSeconds(): number | undefined {
+  if (process.platform !== 'linux') return undefined
+  // These are cutime and cstime in proc_pid_stat(5), in hundredths of a second.
+  const [userTicks, systemTicks] = fs.readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1).split(' ').slice(13)
+  const ticks = Number(userTicks) + Number(systemTicks) - endedChildrenTicks
+  endedChildrenTicks += ticks
+  return Math.round(ticks / 100)
+}
+
 async function runJob(job: Job, slot: number, logFolder: string): Promise<Attempt> {
   const { name, command, variables, maySkip } = job
   const log = path.join(logFolder, `${name.replace(/\W+/g, '-')}.${Date.now().toString(36)}.log`)
@@ -126,9 +137,11 @@ async function runJob(job: Job, slot: number, logFolder: string): Promise<Attemp
   process.off('exit', stop)
   endGroup('SIGTERM')
   fs.closeSync(output)
+  const verdict = judge(code, fs.readFileSync(log, 'utf8'), maySkip)
   return {
-    ...judge(code, fs.readFileSync(log, 'utf8'), maySkip),
+    ...verdict,
     seconds: Math.round((performance.now() - startedMs) / 1000),
-    log
+    cpuSeconds: takeCpuSeconds(),
+    log: verdict.result === 'failed' ? log : undefined
   }
 }

@@ -22,12 +22,14 @@ export class Report {
   readonly #counts: Counts = { pass: 0, fail: 0, skip: 0 }
   readonly #failures: Failure[] = []
   readonly #missingPrerequisites = new Set<string>()
+  readonly #misses: string[] = []
 
   printFile(file: string, isOk: boolean, timeMs: number): void {
     console.log(`${isOk ? 'ok  ' : 'FAIL'} ${(timeMs / 1000).toFixed(1).padStart(5)} s  ${sourcePathOf(file)}`)
   }
 
-  addOutput({ counts, missingPrerequisites }: TapOutput): void {
+  addOutput({ counts, missingPrerequisites, misses }: TapOutput): void {
+    this.#misses.push(...misses)
     for (const name of ['pass', 'fail', 'skip'] as const) this.#counts[name] += counts?.[name] ?? 0
     for (const reason of missingPrerequisites) this.#missingPrerequisites.add(reason)
   }
@@ -49,6 +51,7 @@ export class Report {
     const allowed = missing.filter(maySkip).map(reason => `- ${reason}`)
     const required = missing.filter(reason => !maySkip(reason)).map(reason => `A prerequisite is missing: ${reason}`)
     const failures = [...this.#failures.map(formatFailure), ...required]
+    if (this.#misses.length > 0) console.log(`\n${this.#misses.join('\n')}`)
     if (allowed.length > 0) console.log(`\nSkipped for missing prerequisites:\n${allowed.join('\n')}`)
     if (failures.length > 0) console.log(`\nWhat failed:\n\n${failures.join('\n\n')}`)
     const { pass, fail, skip } = this.#counts

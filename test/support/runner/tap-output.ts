@@ -1,4 +1,7 @@
-// Reads the TAP that one process prints, and keeps its counts, its failures and its reasons for skipping.
+// Reads the TAP that one process prints, and keeps its counts, its failures, its misses and its reasons for
+// skipping.
+
+import { findMisses } from '../misses.js'
 
 export interface Counts {
   pass: number
@@ -26,6 +29,7 @@ export class TapOutput {
   counts: Counts | undefined
   readonly failures: Failure[] = []
   readonly missingPrerequisites = new Set<string>()
+  readonly misses: string[] = []
   /** The enclosing subtests, by depth. */
   readonly #names: string[] = []
   /** The failure whose details are being read. */
@@ -73,6 +77,7 @@ export class TapOutput {
   }
 
   #readDetail(line: string): void {
+    if (this.#current === undefined) this.misses.push(...findMisses(line))
     this.#current?.details.push(line)
     if (line.trim() === '...') this.#current = undefined
   }

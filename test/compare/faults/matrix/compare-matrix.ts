@@ -17,7 +17,7 @@ import { ThreadsPlane } from '../planes/threads.js'
 import { requireUpstream, runOnUpstream } from '../record-upstream.js'
 import { type Runner, runAll } from '../run-all.js'
 import { baseline } from './columns.js'
-import { type Cell, columnResultsOf, judgeColumn } from './judge-column.js'
+import { type Cell, columnResultsOf, formatCellMisses, judgeColumn } from './judge-column.js'
 import { isKnownDifference } from './known-differences.js'
 import { type ColumnResults, isRecorded, readRuns, runsMin, writeRuns } from './recording.js'
 import { experimentOf } from './run-column.js'
@@ -70,6 +70,7 @@ function report(cells: readonly Cell[], host: 'simulator' | 'threads'): boolean 
   const verdicts = `${countOf('matches')} match, ${countOf('varies')} vary on upstream, ${countOf('differs')} differ`
   console.log(`The fault changes something in ${counted.length} of ${cells.length} cells: ${verdicts}`)
   console.log(`Differences that are not in ${host}-differences.txt: ${unknown.length}`)
+  console.log(formatCellMisses(cells, host))
   return unknown.length === 0
 }
 
