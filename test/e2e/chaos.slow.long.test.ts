@@ -2,7 +2,7 @@
 // and the checkers then verify the history.
 //
 // The tests that start a cluster run only in `test:long`. KABUKI_CHAOS_SECONDS sets the duration, and KABUKI_CHAOS_SEED
-// the seed. The release check runs the command for an hour.
+// the seed. The release check runs the command for half an hour.
 
 import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'

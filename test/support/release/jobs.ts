@@ -44,13 +44,14 @@ const inEmptyFolder = (script: string): Job['command'] => [
   process.cwd()
 ]
 
-const soak = (name: string, flags: string): Job =>
-  step(
-    name,
-    inEmptyFolder(`kabuki="$0/dist/bundle/launcher.js"
-      "$kabuki" up --data-dir data --port $((20900 + TAP_JOB_ID * 1000)) ${flags} -- \\
-        "$kabuki" chaos run --data-dir data --for 30m --out "$0/dist/cache/${name}"`)
-  )
+/** This cluster has the most threads and leaders. Long tests run shorter chaos on smaller ones. */
+const soakFlags = '--controller-threads each --apiservers 3 --controller-managers 3 --schedulers 3'
+const soak = step(
+  'soak',
+  inEmptyFolder(`kabuki="$0/dist/bundle/launcher.js"
+    "$kabuki" up --data-dir data --port $((20900 + TAP_JOB_ID * 1000)) ${soakFlags} -- \\
+      "$kabuki" chaos run --data-dir data --for 30m --out "$0/dist/cache/soak"`)
+)
 
 const conformanceJobs = kubernetesVersions.map(version => {
   const program = join(tools, `e2e-${version}.test`)
@@ -70,16 +71,14 @@ export const releaseJobs: readonly Job[] = [
     maySkip: /needs root|\/dev\/fuse|NO CGROUP/,
     runsAlone: true
   }),
+  soak,
+  step('compare-faults', [node, 'dist/test/compare/compare.js', 'faults', '--recorded'], { runsAlone: true }),
+  step('compare-matrix', [node, 'dist/test/compare/compare.js', 'matrix'], { runsAlone: true }),
+  ...longJobs,
   step(
     'tarball',
     inEmptyFolder('npm pack --silent "$0"; echo {} >package.json; npm install ./*.tgz; npx --no-install kabuki demo')
   ),
-  soak('soak', ''),
-  soak('soak-each', '--controller-threads each'),
-  soak('soak-replicas', '--apiservers 3 --controller-managers 3 --schedulers 3'),
-  step('compare-faults', [node, 'dist/test/compare/compare.js', 'faults', '--recorded'], { runsAlone: true }),
-  step('compare-matrix', [node, 'dist/test/compare/compare.js', 'matrix'], { runsAlone: true }),
-  ...longJobs,
   ...conformanceJobs
 ]
 
