@@ -53,6 +53,19 @@ const soak = step(
       "$kabuki" chaos run --data-dir data --for 30m --out "$0/dist/cache/soak"`)
 )
 
+/** CI replays every column in the simulator. Threads run one for each way in which their host fails something. */
+const matrixColumns = [
+  'API servers killed',
+  'kubelet paused',
+  'leading manager restarted',
+  'runtime killed',
+  'node rebooted',
+  'node partitioned',
+  'link to node cut',
+  'all disks slow'
+]
+const compare = (...args: string[]): Job['command'] => [node, 'dist/test/compare/compare.js', ...args]
+
 const conformanceJobs = kubernetesVersions.map(version => {
   const program = join(tools, `e2e-${version}.test`)
   return step(`conformance-${version}`, [node, 'dist/test/compare/conformance.js', program], {
@@ -72,8 +85,8 @@ export const releaseJobs: readonly Job[] = [
     runsAlone: true
   }),
   soak,
-  step('compare-faults', [node, 'dist/test/compare/compare.js', 'faults', '--recorded'], { runsAlone: true }),
-  step('compare-matrix', [node, 'dist/test/compare/compare.js', 'matrix'], { runsAlone: true }),
+  step('compare-faults', compare('faults', '--recorded'), { runsAlone: true }),
+  step('compare-matrix', compare('matrix', '--only', `^lifecycles/(${matrixColumns.join('|')})$`), { runsAlone: true }),
   ...longJobs,
   step(
     'tarball',
