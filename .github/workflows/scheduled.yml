@@ -65,6 +65,7 @@ jobs:
         include:
           - { minor: "1.34", check: compare }
           - { minor: "1.37", check: compare }
+          - { minor: "1.34", check: faults }
     env:
       KABUKI_KUBERNETES_VERSION: ${{ matrix.minor }}
     steps:
@@ -82,6 +83,8 @@ jobs:
         run: sudo -E env "PATH=$PATH" npm run conformance -- "$RUNNER_TEMP/kubernetes/test/bin/e2e.test"
       - if: matrix.check == 'compare'
         run: npm run compare -- --seed ${{ github.run_number }}
+      - if: matrix.check == 'faults'
+        run: npm run compare -- faults --recorded
 
   search:
     runs-on: ubuntu-24.04

@@ -5,7 +5,7 @@ import { matchesSomeRun, probesOf, type Results, readRecording } from './results
 
 const recording = readRecording()
 
-export function checkProbes(t, experiment: string, results: Results, bounds?): void {
+export function checkProbes(t, experiment: string, results: Results): void {
   const recorded = probesOf(recording, experiment)
   t.strictSame(
     Object.keys(results).sort(),
@@ -14,6 +14,6 @@ export function checkProbes(t, experiment: string, results: Results, bounds?): v
   )
   for (const [name, upstream] of recorded) {
     if (knownDifferences.includes(name)) continue
-    t.ok(matchesSomeRun(results[name], upstream, bounds), name, { upstream, kabuki: results[name] })
+    t.ok(matchesSomeRun(results[name], upstream), name, { upstream, kabuki: results[name] })
   }
 }

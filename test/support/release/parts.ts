@@ -35,7 +35,7 @@ export const parts: readonly Part[] = [
   { name: 'chaos-guide', files: /^docs\/chaos/, runsAlone: true },
   {
     name: 'faults',
-    files: /^(faults\/|e2e\/(faults|api-faults|fault-probes|dns|pod-traffic|partition|link-fault-scope))/
+    files: /^(faults\/|e2e\/(faults|api-faults|dns|pod-traffic|partition|link-fault-scope))/
   },
   {
     name: 'containers',
