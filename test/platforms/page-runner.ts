@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
+import { basename } from 'node:path'
 import type { Test } from 'tap'
 import { parsePage } from '../docs/parse-page.js'
 import { checkBlockOutputs, joinBlocks } from '../docs/run-commands.js'
@@ -26,9 +27,10 @@ const linuxGuides = ['run-real-images.md', 'test-your-alerts.md', 'use-several-m
 const guides = readdirSync('docs/guides').filter(name => !linuxGuides.includes(name))
 const portablePages: readonly string[] = ['README.md', quickStart, ...guides.map(name => `docs/guides/${name}`)]
 
-/** Adds one subtest for each page. */
-export async function runPages(t: Test, system: EmulatedSystem): Promise<void> {
-  for (const name of portablePages.filter(name => new RegExp(process.env.ONLY ?? '').test(name)))
+/** Adds one subtest for each page, except for the guides in `leftOut`. */
+export async function runPages(t: Test, system: EmulatedSystem, leftOut: readonly string[]): Promise<void> {
+  const pages = portablePages.filter(name => !leftOut.includes(basename(name)))
+  for (const name of pages.filter(name => new RegExp(process.env.ONLY ?? '').test(name)))
     await t.test(`the commands in ${name} work`, { timeout: 0 }, async t => {
       const text = readFileSync(name, 'utf8')
       const blocks = [{ line: 0, lines: [installCommand], shown: [] }, ...blocksOf(name, text)]

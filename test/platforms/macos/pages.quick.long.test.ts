@@ -4,4 +4,7 @@ import t from 'tap'
 import { runPages } from '../page-runner.js'
 import { macos, unlessImitation } from './imitation.js'
 
-t.test('the manual works in the imitation of macOS', unlessImitation, t => runPages(t, macos))
+/** Windows runs these. They mostly use the simulator, which needs neither loopback addresses nor `/proc`. */
+const leftOut = ['measure-a-cluster.md', 'write-actors.md']
+
+t.test('the manual works in the imitation of macOS', unlessImitation, t => runPages(t, macos, leftOut))
