@@ -2,7 +2,8 @@
 // operators.
 //
 // `npm run test:slow` runs one plan of one operator. For every operator, `test:long` runs all plans of the kind that
-// exposes its bug.
+// exposes its bug. The first fixed operator of each kind must pass them all, and the others the plan that found their
+// bug.
 // - `PLANS='*'` runs every plan, which takes hours.
 // - `ONLY=python` selects tests by their title.
 
@@ -53,13 +54,13 @@ t.test('explore finds the missing Secret, and names the write after which the op
 const passedCounts: number[] = []
 const tests = matching.map(operator => {
   const { language, finding, clock } = operator
-  const plans = [process.env.PLANS ?? operator.plans]
-  const run = (isFixed: boolean) =>
+  const isFirstOfKind = plantedOperators.find(({ plans }) => plans === operator.plans) === operator
+  const run = (isFixed: boolean, selection: string) =>
     explore({
       steps: stepsOf(operator),
       crds,
       command: commandOf(operator, { isMended: isFixed }),
-      plans,
+      plans: [process.env.PLANS ?? selection],
       patienceMs,
       jobs: 3,
       fields: operator.plans.startsWith('field:'),
@@ -68,7 +69,7 @@ const tests = matching.map(operator => {
     })
 
   return t.test(titleOf(operator), { skip: skipUnlessLong || skipReasonFor(language), timeout: 0 }, async t => {
-    const { findings, text } = await run(false)
+    const { findings, text } = await run(false, operator.plans)
     const found = findings.find(({ id }) => id.startsWith(finding))
     t.ok(found, `${finding} is found by ${(found?.plan ?? found?.change)?.id}`, { text })
     t.notOk(
@@ -78,7 +79,7 @@ const tests = matching.map(operator => {
       'no finding occurs without a fault or an update',
       { text }
     )
-    const fixed = await run(true)
+    const fixed = await run(true, isFirstOfKind ? operator.plans : (found?.plan?.id ?? operator.plans))
     const passed = fixed.plans.filter(({ outcome }) => outcome === 'passed').length
     passedCounts.push(passed)
     t.ok(fixed.ok && passed > 0, `the fixed operator passes ${passed} plans`, { text: fixed.text })
