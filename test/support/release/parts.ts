@@ -22,12 +22,16 @@ export const parts: readonly Part[] = [
       /^(tools\/(chaos\/|study\/|checkers\/|dashboard\/playground\/election|user-actors\/benchmark)|observability\/history\/|hosts\/simulator\/|faults\/(?!stacking)|kubernetes\/controllers)/,
     isBackground: true
   },
+  { name: 'systemd', files: /^platforms\/systemd/, isBackground: true },
   { name: 'install', files: /^(e2e\/package-install|containers\/image-store)/, isBackground: true },
+  { name: 'pace', files: /^simulation\/pace/, isBackground: true },
   { name: 'fault-effects', files: /^e2e\/fault-effects/, runsAlone: true },
-  { name: 'advance', files: /^e2e\/advance-equals-waiting/ },
-  { name: 'scenarios', files: /^e2e\/standard-scenarios/ },
-  { name: 'databases', files: /^e2e\/database-examples/ },
   { name: 'planted', files: /^e2e\/planted/ },
+  { name: 'scenarios', files: /^e2e\/standard-scenarios/ },
+  { name: 'windows', files: /^platforms\/windows/ },
+  { name: 'macos', files: /^platforms\/macos/ },
+  { name: 'databases', files: /^e2e\/database-examples/ },
+  { name: 'advance', files: /^e2e\/advance-equals-waiting/ },
   { name: 'explore-command', files: /^e2e\/explore-command/ },
   { name: 'explore', files: /^(e2e|docs)\/explore/ },
   { name: 'fault-table', files: /^e2e\/fault-table/ },
@@ -50,9 +54,6 @@ export const parts: readonly Part[] = [
   { name: 'clock', files: /^e2e\/clock/ },
   { name: 'actors', files: /^(tools\/user-actors\/|docs\/actors)/ },
   { name: 'package', files: /^(docs\/|e2e\/package)/ },
-  { name: 'windows', files: /^platforms\/windows/ },
-  { name: 'macos', files: /^platforms\/macos/ },
-  { name: 'systemd', files: /^platforms\/systemd/, isBackground: true },
   { name: 'other', files: /^/ }
 ]
 
