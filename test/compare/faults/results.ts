@@ -36,11 +36,8 @@ export function resultsMatch(one: unknown, other: unknown, compareDelays = delay
 }
 
 /** A probe whose result varies upstream matches if a whole run does. Its delays may lie between those of such runs. */
-export const matchesSomeRun = (
-  result: unknown,
-  runs: readonly unknown[],
-  bounds = [isNotEarlier, isNotLater]
-): boolean => bounds.every(isInBound => runs.some(run => resultsMatch(run, result, isInBound)))
+export const matchesSomeRun = (result: unknown, runs: readonly unknown[]): boolean =>
+  [isNotEarlier, isNotLater].every(isInBound => runs.some(run => resultsMatch(run, result, isInBound)))
 
 export const isVarying = (runs: readonly unknown[]): boolean => runs.some(run => !resultsMatch(runs[0], run))
 
