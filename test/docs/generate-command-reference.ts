@@ -1,5 +1,5 @@
 // Generates docs/reference/commands.md from commander's definition of `kabuki` and from the `--help` of envtest's two
-// programs.
+// programs. A flag or argument that several commands share is described once.
 
 import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
@@ -9,18 +9,28 @@ const introduction = `# Commands and flags
 
 <!-- \`npm run docs\` generates this page. To change it, edit bin/ or test/docs/generate-command-reference.ts. -->
 
-This page lists every \`kabuki\` command and flag, including the flags that \`--help\` hides. If kabuki is installed in a project, run it as \`npx --no-install kabuki\`. For example:
+This page lists every \`kabuki\` command and flag, including the flags that \`--help\` hides. For example:
 
 \`\`\`
-kabuki up --detach --nodes 5   # start a cluster in the background
-kabuki status -o json          # print its state as JSON
-kabuki down                    # stop it
+kabuki up --detach --nodes 5
+kabuki status -o json
 \`\`\`
 
 Write durations as \`500ms\`, \`30s\`, \`5m\` or \`1h30m\`. See also the [options of \`startCluster\`](start-cluster.md#options) and the [environment variables](annotations.md#environment-variables).`
 
 /** Most commands have these flags, so the page describes them once. */
 const commonFlags = ['--data-dir', '--output']
+
+/** A command with fewer flags of its own lists them together with its arguments. */
+const tableRowsMin = 6
+
+/** The description of a flag or an argument, in Markdown. */
+interface Row {
+  readonly term: string
+  readonly text: string
+  readonly defaultText: string
+  readonly heading?: string
+}
 
 /**
  * Flags of envtest's programs that `kabuki up` lacks or that mean something else there. Their `--help` only names them.
@@ -57,14 +67,21 @@ const envtestFlags: Readonly<Record<string, Readonly<Record<string, string>>>> =
 
 export async function commandsPage(): Promise<string> {
   const { commands } = await loadProgram()
+  const leaves = commands.flatMap(leavesOf)
   const up = commands.find(command => command.name() === 'up') as Command
+  const faultFlags = faultFlagsOf(leaves)
+  const firstUses = new Map<string, Command>()
   const sections = [
     introduction,
-    table(['command', 'what it does'], commands.map(indexRowOf)),
-    '`kabuki --version` prints the version, and `kabuki help COMMAND` prints a command’s help. The last two sections describe the programs that `kabuki envtest` provides.',
+    indexOf(commands),
+    '`kabuki --version` prints the version, and `kabuki help COMMAND` prints a command’s help.',
     '## Common flags',
-    flagTable(up.options.filter(isShared)),
-    ...commands.flatMap(leavesOf).flatMap(sectionOf),
+    flagTable(up.options.filter(isCommon).map(rowOf)),
+    commonFlags.map(flag => exceptionsOf(flag, leaves)).join(' '),
+    '## Flags of faults',
+    'Every `kabuki chaos` command that injects a fault takes these flags, unless its section gives one another meaning.',
+    flagTable(faultFlags),
+    ...leaves.flatMap(command => sectionOf(command, faultFlags, firstUses)),
     ...Object.keys(envtestFlags).flatMap(name => envtestSection(name, up))
   ]
   return `${sections.join('\n\n')}\n`
@@ -85,44 +102,72 @@ export async function loadProgram(): Promise<Command> {
   return caught as Command
 }
 
-const leavesOf = (command: Command): Command[] =>
-  command.commands.length === 0 ? [command] : command.commands.flatMap(leavesOf)
-const nameOf = (command: Command): string =>
-  command.parent === null ? command.name() : `${nameOf(command.parent)} ${command.name()}`
-const isShared = (option: Option): boolean => commonFlags.includes(option.long ?? '')
-
-function indexRowOf(command: Command): string[] {
-  const links = leavesOf(command).map(leaf => `[${leaf.name()}](#${nameOf(leaf).replaceAll(' ', '-')})`)
-  return [
-    `${command.commands.length === 0 ? '' : `${command.name()} `}${links.join(', ')}`,
-    escapeMarkdown(command.description())
-  ]
+/** Leaves out the commands that only kabuki itself runs, which have no description. */
+function leavesOf(command: Command): Command[] {
+  if (command.commands.length > 0) return command.commands.flatMap(leavesOf)
+  return command.description() === '' ? [] : [command]
 }
 
-function sectionOf(command: Command): string[] {
+const nameOf = (command: Command): string =>
+  command.parent === null ? command.name() : `${nameOf(command.parent)} ${command.name()}`
+const anchorOf = (command: Command): string => `#${nameOf(command).replaceAll(' ', '-')}`
+const takes = (command: Command, flag: string): boolean => command.options.some(({ long }) => long === flag)
+const isCommon = (option: Option): boolean => commonFlags.includes(option.long ?? '')
+const isFault = (command: Command): boolean => takes(command, '--pick')
+
+function exceptionsOf(flag: string, commands: readonly Command[]): string {
+  const names = commands.filter(command => !takes(command, flag)).map(command => nameOf(command).replace('kabuki ', ''))
+  return `Every command takes ${code(flag)}, except ${names.map(code).join(', ')}.`
+}
+
+/** Returns the flags that every fault has, as the first fault describes them. */
+function faultFlagsOf(commands: readonly Command[]): Row[] {
+  const faults = commands.filter(isFault)
+  const shared = faults[0].options.filter(({ long }) => faults.every(fault => takes(fault, long ?? '')))
+  return shared.filter(option => !isCommon(option)).map(rowOf)
+}
+
+/** Links to the plain commands in one line, and to those of each group in a line of their own. */
+function indexOf(commands: readonly Command[]): string {
+  const linksTo = (leaves: readonly Command[]): string =>
+    leaves.map(leaf => `[${leaf.name()}](${anchorOf(leaf)})`).join(', ')
+  const groups = commands.filter(command => command.commands.length > 0)
+  const plain = commands.filter(command => !groups.includes(command))
+  const groupLines = groups.map(group => `- ${code(group.name())}: ${linksTo(leavesOf(group))}`)
+  return [`- ${linksTo(plain)}`, ...groupLines].join('\n')
+}
+
+/** `firstUses` has the command that first described each row, to which later commands refer. */
+function sectionOf(command: Command, faultFlags: readonly Row[], firstUses: Map<string, Command>): string[] {
   const { options, registeredArguments } = command
-  const usage = [nameOf(command), ...(options.length > 0 ? ['[flags]'] : []), ...registeredArguments.map(termOf)].join(
-    ' '
-  )
-  const own = options.filter(option => !isShared(option))
-  const headings = [...new Set(own.map(option => option.helpGroupHeading))]
-  const common = options.filter(isShared).map(option => code(option.long))
-  const described = registeredArguments.filter(
-    argument => argument.description !== '' || argument.argChoices !== undefined
-  )
+  const usage = [nameOf(command), ...registeredArguments.map(termOf)].join(' ')
   const sentence = escapeMarkdown(command.description())
     .replace(/^./, first => first.toUpperCase())
     .replace(/[^.]$/, '$&.')
+  const argumentRows = registeredArguments.map(argumentRowOf).filter(({ text }) => text !== '')
+  const flagRows = options.filter(option => !isCommon(option)).map(rowOf)
+  const faultKeys = isFault(command) ? faultFlags.map(keyOf) : []
+  const rows = [...argumentRows, ...flagRows].filter(row => !faultKeys.includes(keyOf(row)))
+
+  const repeated = rows.filter(row => firstUses.has(keyOf(row)))
+  const own = rows.filter(row => !repeated.includes(row))
+  for (const row of own) firstUses.set(keyOf(row), command)
+  const references = [...Map.groupBy(repeated, row => firstUses.get(keyOf(row)) as Command)].map(
+    ([first, same]) =>
+      `- ${same.map(({ term }) => term).join(', ')}: as in [${nameOf(first).replace('kabuki ', '')}](${anchorOf(first)})`
+  )
+
+  const ownFlags = own.filter(row => flagRows.includes(row))
+  const tabulated = ownFlags.length < tableRowsMin ? [] : ownFlags
+  const items = [...own.filter(row => !tabulated.includes(row)).map(itemOf), ...references]
   return [
     `## ${nameOf(command)}`,
-    `\`\`\`\n${usage}\n\`\`\``,
-    common.length === 0 ? sentence : `${sentence}\n\n[Common flags](#common-flags): ${common.join(', ')}.`,
-    ...(described.length === 0
-      ? []
-      : [described.map(argument => `- ${code(termOf(argument))}: ${describe(argument)}`).join('\n')]),
-    ...headings.flatMap(heading => [
+    ...(registeredArguments.length === 0 ? [] : [`\`\`\`\n${usage}\n\`\`\``]),
+    sentence,
+    ...(items.length === 0 ? [] : [items.join('\n')]),
+    ...[...Map.groupBy(tabulated, ({ heading }) => heading)].flatMap(([heading, group]) => [
       ...(heading === undefined ? [] : [`### ${heading.replace(/:$/, '')}`]),
-      flagTable(own.filter(option => option.helpGroupHeading === heading))
+      flagTable(group)
     ])
   ]
 }
@@ -135,14 +180,33 @@ function termOf(argument: Argument): string {
 const describe = ({ description, argChoices }: Argument | Option): string =>
   [escapeMarkdown(description), argChoices?.map(code).join(', ')].filter(Boolean).join(': ')
 
-function flagTable(options: readonly Option[]): string {
-  const rows = options.map(option => {
-    const [description = '', documentedDefault] = option.description.split('; default: ')
-    const defaultValue = option.defaultValueDescription ?? (option.required ? option.defaultValue : undefined)
-    const defaultText = defaultValue === undefined ? escapeMarkdown(documentedDefault ?? '') : code(defaultValue)
-    return [code(option.flags), describe({ ...option, description }) + rangeOf(option), defaultText]
-  })
-  return table(['flag', 'what it does', 'default'], rows)
+const argumentRowOf = (argument: Argument): Row => ({
+  term: code(termOf(argument)),
+  text: describe(argument),
+  defaultText: ''
+})
+
+function rowOf(option: Option): Row {
+  const [description = '', documentedDefault] = option.description.split('; default: ')
+  const defaultValue = option.defaultValueDescription ?? (option.required ? option.defaultValue : undefined)
+  return {
+    term: code(option.flags),
+    text: describe({ ...option, description }) + rangeOf(option),
+    defaultText: defaultValue === undefined ? escapeMarkdown(documentedDefault ?? '') : code(defaultValue),
+    heading: option.helpGroupHeading
+  }
+}
+
+const keyOf = ({ term, text, defaultText }: Row): string => JSON.stringify([term, text, defaultText])
+
+const itemOf = ({ term, text, defaultText }: Row): string =>
+  defaultText === '' ? `- ${term}: ${text}` : `- ${term}: ${text}; default: ${defaultText}`
+
+/** Flags with the same description and default share a row, as those of the two audit backends do. */
+function flagTable(rows: readonly Row[]): string {
+  const groups = Map.groupBy(rows, row => keyOf({ ...row, term: '' })).values()
+  const cells = [...groups].map(same => [same.map(({ term }) => term).join(', '), same[0].text, same[0].defaultText])
+  return table(['flag', 'what it does', 'default'], cells)
 }
 
 /** A number's parser states its range when it rejects a value. */

@@ -44,7 +44,8 @@ t.test('docs/reference/commands.md matches the command definitions', async t => 
   if (isRecording) writeFileSync('docs/reference/commands.md', page)
   t.equal(read('docs/reference/commands.md'), page, 'the page is up to date; `npm run docs` regenerates it')
   for (const flag of ['--twice', '--history', '--oidc-ca-file'])
-    t.ok(page.includes(`| \`${flag} `), `the lazily loaded or hidden flag ${flag} is documented`)
+    t.ok(page.includes(`\`${flag} `), `the lazily loaded or hidden flag ${flag} is documented`)
+  t.equal(page.split('`--pick ').length, 2, 'a flag that every fault has is described once')
 })
 
 t.test('docs/reference/experiment.schema.json matches the faults and cluster options', async t => {
