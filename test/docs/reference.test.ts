@@ -84,9 +84,14 @@ t.test(
       JSON.stringify(defaultOptions[name]) ?? '-'
     ])
     const rows = rowsOf(startClusterPage, 'Options').map(row => row.map(cell => cell.replaceAll('`', '')))
-    t.strictSame(Object.fromEntries(rows.map(row => row.slice(0, 2))), Object.fromEntries(defaults))
+    // The controller manager's options are unset by default, and the page only names them.
+    const [, managerSection] = /^### Controller manager$(.*?)^#/ms.exec(startClusterPage)
+    const managerOptions = captures(managerSection, /`(\w+)`/g).map(name => [name, '-'])
+    const documented = [...rows.map(row => row.slice(0, 2)), ...managerOptions]
+    t.strictSame(Object.fromEntries(documented), Object.fromEntries(defaults))
     const flags = rowsOf(read('docs/reference/commands.md'), 'kabuki up\n').map(([flag]) => /--[\w-]+/.exec(flag)[0])
-    const unknownFlags = rows.map(([, , flag]) => flag).filter(flag => !['', '--data-dir', ...flags].includes(flag))
+    const namedFlags = rows.map(([, , cell]) => cell).filter(cell => cell.startsWith('--'))
+    const unknownFlags = namedFlags.filter(flag => !['--data-dir', ...flags].includes(flag))
     t.strictSame(unknownFlags, [])
   }
 )
