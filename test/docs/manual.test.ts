@@ -1,5 +1,5 @@
-// Checks that the guides stay short, that the manual's index is complete, that every kabuki command and flag in it
-// exists, that its commands are safe to copy, and that the README agrees with the benchmarks.
+// Checks that the manual and its guides stay short, that its index is complete, that every kabuki command and flag in
+// it exists, that its commands are safe to copy, and that the README agrees with the benchmarks.
 
 import type { Command } from 'commander'
 import t from 'tap'
@@ -9,6 +9,11 @@ import { readMarkdownPages } from './links.js'
 const pages = readMarkdownPages(process.cwd()).filter(({ path }) => path !== 'CHANGELOG.md')
 const docs = pages.filter(({ path }) => path.startsWith('docs/'))
 const countWords = ({ text }): number => text.match(/\S+/g).length
+
+t.test('the manual has fewer than 95,000 words', async t => {
+  const words = docs.reduce((sum, page) => sum + countWords(page), 0)
+  t.ok(words < 95_000, `the pages in docs/ have fewer than 95,000 words (${words})`)
+})
 
 t.test('each guide stays within its word limit', async t => {
   const guides = docs.filter(({ path }) => path.startsWith('docs/guides/'))
