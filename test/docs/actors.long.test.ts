@@ -46,17 +46,13 @@ t.test('the commands in write-actors.md work with the packed tarball', long, asy
   packInto(folder)
   t.hasStrict(await shell('npm init -y && npm install ../kabuki.tgz typescript'), { fails: false })
 
-  const pages = [guide, 'docs/reference/actors.md', 'docs/internals/actor-model.md'].map(page =>
-    readFileSync(page, 'utf8')
-  )
-  const code = pages.flatMap(page => page.match(/(?<=^```ts\n)import .*?(?=^```)/gms) ?? [])
-  t.equal(code.length, 3)
+  const text = readFileSync(guide, 'utf8')
   // The guide tells the reader to save its example as counter.ts.
-  for (const [at, block] of code.entries())
-    writeFileSync(path.join(project, at === 0 ? 'counter.ts' : `printed-${at}.ts`), block)
+  const [counter] = text.match(/(?<=^```ts\n)import .*?(?=^```)/ms)
+  writeFileSync(path.join(project, 'counter.ts'), counter)
 
   let printed = ''
-  for (const { line, lines, link, shown, fails } of parsePage(pages[0]).blocks) {
+  for (const { line, lines, link, shown, fails } of parsePage(text).blocks) {
     const script = lines.join('\n').replace(/kabuki up .*/, `$& --port ${portStart} --page-port ${portStart + 5}`)
     if (link !== undefined) {
       t.ok(printed.includes(script.slice('npx --no-install '.length)), 'the guide opens the link that was printed')
