@@ -1,6 +1,5 @@
 // Runs the commands of docs/guides/write-actors.md in a project that has the packed tarball installed, and compares
-// their output with the guide. Also checks that the TypeScript examples in the pages about actors compile under
-// `strict`.
+// their output with the guide. Also checks that its TypeScript examples compile under `strict`.
 
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
