@@ -37,10 +37,12 @@ const envName = /^[ -<>-~]+$/
 const portName = /^[-a-z0-9]+$/
 const httpHeader = /^[-A-Za-z0-9]+$/
 const percent = /^[0-9]+%$/
+const nonAscii = /[\u0080-\uffff]/
 
 /** Returns the length in UTF-8 bytes, which is the unit of upstream's limits. */
 export function byteLength(text: string): number {
   let bytes = text.length
+  if (!nonAscii.test(text)) return bytes
   for (let index = 0; index < text.length; index++) {
     const code = text.charCodeAt(index)
     if (code < 0x80) continue

@@ -35,6 +35,14 @@ export function isPacked(value: Uint8Array): boolean {
 export const decodePackedValue = (value: Uint8Array): Uint8Array =>
   isPacked(value) ? lzDecompress(value, magicPrefix.length) : value
 
+/** Decompresses a packed value and inserts bytes at an offset. This saves copying the whole value again. */
+export function unpackWithInsertion(packed: Uint8Array, at: number, insertion: Uint8Array): Uint8Array {
+  const bytes = lzDecompress(packed, magicPrefix.length, Number.POSITIVE_INFINITY, insertion.length)
+  bytes.copyWithin(0, insertion.length, insertion.length + at)
+  bytes.set(insertion, at)
+  return bytes
+}
+
 /** Returns at most the first `bytes` bytes of the unpacked value. */
 export const unpackPrefix = (value: Uint8Array, bytes: number): Uint8Array =>
   isPacked(value) ? lzDecompress(value, magicPrefix.length, bytes) : value.subarray(0, bytes)

@@ -10,7 +10,8 @@ export {
   packThresholdBytes,
   packValue,
   unpackedLength,
-  unpackPrefix
+  unpackPrefix,
+  unpackWithInsertion
 } from './compressed-value.js'
 export { crc32c } from './crc32c.js'
 export { definedFieldsOf } from './defined-fields.js'

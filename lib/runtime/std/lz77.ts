@@ -20,7 +20,7 @@ const lastOffsets = new Int32Array(slots)
 export function lzCompress(bytes: Uint8Array): Uint8Array {
   const out = new Output(bytes.length)
   lastOffsets.fill(-1)
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+  const view = viewOf(bytes)
   out.writeVarint(bytes.length)
   let literalStart = 0
   let misses = 0
@@ -29,7 +29,7 @@ export function lzCompress(bytes: Uint8Array): Uint8Array {
     const slot = (Math.imul(word, 0x9e3779b1) ^ Math.imul(view.getInt32(at + 4, true), 0x85ebca6b)) >>> 16
     const matchOffset = lastOffsets[slot] as number
     lastOffsets[slot] = at
-    const length = matchOffset < 0 ? 0 : commonLength(bytes, matchOffset, at)
+    const length = matchOffset < 0 ? 0 : commonLength(view, matchOffset, at)
     if (length < matchMin) {
       at += 1 + (misses++ >> skipShift)
       continue
@@ -49,39 +49,63 @@ export function lzCompress(bytes: Uint8Array): Uint8Array {
 export const lzDecompressedLength = (compressed: Uint8Array, from = 0): number =>
   new Input(compressed, from).readVarint()
 
-/** Decompresses the data that starts at offset `from`. The output stops after `bytesMax` bytes. */
+/**
+ * Decompresses the data that starts at offset `from`. The output stops after `bytesMax` bytes, and follows `spareBytes`
+ * zeros.
+ */
 export function lzDecompress(
   compressed: Uint8Array,
   from = 0,
-  bytesMax: number = Number.POSITIVE_INFINITY
+  bytesMax: number = Number.POSITIVE_INFINITY,
+  spareBytes = 0
 ): Uint8Array {
   const input = new Input(compressed, from)
   const totalLength = input.readVarint()
-  const bytes = new Uint8Array(Math.min(totalLength, bytesMax))
+  const bytes = new Uint8Array(spareBytes + Math.min(totalLength, bytesMax))
+  const source = viewOf(compressed)
+  const target = viewOf(bytes)
   const end = bytes.length
-  for (let at = 0; at < end;) {
+  const sourceEnd = compressed.length
+  for (let at = spareBytes; at < end;) {
     const literals = input.readVarint()
     const start = input.skip(literals)
-    copy(compressed, start, start + Math.min(literals, end - at), bytes, at)
+    if (fitsWords(literals, Math.min(end - at, sourceEnd - start))) copyWords(source, start, target, at, literals)
+    else bytes.set(compressed.subarray(start, start + Math.min(literals, end - at)), at)
     at += literals
     if (at >= end) break
     const length = Math.min(input.readVarint(), end - at)
     const distance = input.readVarint()
-    if (distance < 1 || distance > at || length < 1) throw new RangeError('compact bytes copy what is not there')
-    if (distance >= length && length > loopCopyBytesMax) bytes.copyWithin(at, at - distance, at - distance + length)
-    // Copy byte by byte, because the match may overlap its own output.
-    else for (let to = at; to < at + length; to++) bytes[to] = bytes[to - distance] as number
+    if (distance < 1 || distance > at - spareBytes || length < 1)
+      throw new RangeError('compact bytes copy what is not there')
+    if (distance >= wordBytes && fitsWords(length, end - at)) copyWords(target, at - distance, target, at, length)
+    else repeat(bytes, at, distance, length)
     at += length
   }
   return bytes
 }
 
+const wordBytes = 4
 /** Up to this many bytes, a loop copies faster than the engine's built-in methods. */
-const loopCopyBytesMax = 48
+const loopCopyBytesMax = 128
 
-function copy(source: Uint8Array, from: number, to: number, target: Uint8Array, at: number): void {
-  if (to - from > loopCopyBytesMax) target.set(source.subarray(from, to), at)
-  else for (let index = from; index < to; index++) target[at + index - from] = source[index] as number
+const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+
+const fitsWords = (length: number, room: number): boolean => length <= loopCopyBytesMax && length + wordBytes <= room
+
+/** Copies whole words, so it may write up to three bytes too many. Later output replaces them. */
+function copyWords(source: DataView, from: number, target: DataView, at: number, length: number): void {
+  for (let done = 0; done < length; done += wordBytes)
+    target.setInt32(at + done, source.getInt32(from + done, true), true)
+}
+
+/** Copies a match that may overlap its own output. Each step doubles what the next one can copy. */
+function repeat(bytes: Uint8Array, at: number, distance: number, length: number): void {
+  const from = at - distance
+  for (let done = 0; done < length;) {
+    const step = Math.min(distance + done, length - done)
+    bytes.copyWithin(at + done, from, from + step)
+    done += step
+  }
 }
 
 class Input {
@@ -94,6 +118,15 @@ class Input {
   }
 
   readVarint(): number {
+    const first = this.#bytes[this.#at] as number
+    if (first < 128) {
+      this.#at++
+      return first
+    }
+    return this.#readLongVarint()
+  }
+
+  #readLongVarint(): number {
     let value = 0
     for (let factor = 1; factor < 2 ** 35; factor *= 128) {
       const byte = this.#bytes[this.#at++]
@@ -113,9 +146,15 @@ class Input {
   }
 }
 
-function commonLength(bytes: Uint8Array, matchOffset: number, at: number): number {
+function commonLength(view: DataView, matchOffset: number, at: number): number {
+  const lengthMax = view.byteLength - at
   let length = 0
-  while (at + length < bytes.length && bytes[matchOffset + length] === bytes[at + length]) length++
+  while (
+    length + wordBytes <= lengthMax &&
+    view.getInt32(matchOffset + length, true) === view.getInt32(at + length, true)
+  )
+    length += wordBytes
+  while (length < lengthMax && view.getUint8(matchOffset + length) === view.getUint8(at + length)) length++
   return length
 }
 
@@ -137,7 +176,8 @@ class Output {
   writeLiterals(bytes: Uint8Array, from: number, to: number): void {
     this.writeVarint(to - from)
     this.#reserve(to - from)
-    copy(bytes, from, to, this.#bytes, this.#length)
+    if (to - from > loopCopyBytesMax) this.#bytes.set(bytes.subarray(from, to), this.#length)
+    else for (let index = from; index < to; index++) this.#bytes[this.#length + index - from] = bytes[index] as number
     this.#length += to - from
   }
 

@@ -6,7 +6,8 @@ import {
   packValue,
   seededRandom,
   unpackedLength,
-  unpackPrefix
+  unpackPrefix,
+  unpackWithInsertion
 } from '../../../../lib/runtime/std/index.js'
 
 t.test('compressed bytes expand to the original', async t => {
@@ -52,3 +53,18 @@ t.test(
       t.throws(() => decodePackedValue(compressed.subarray(0, cut)), RangeError)
   }
 )
+
+t.test('a prefix of any length, and a value with an insertion, match the original', async t => {
+  const random = seededRandom(3)
+  const text = Array.from({ length: 9_000 }, () => `port: ${Math.floor(random() * 20)}\n`).join('')
+  const packed = packValue(Buffer.from(text))
+  const textOf = bytes => Buffer.from(bytes).toString()
+  const lengths = Array.from({ length: 300 }, (_, length) => length)
+  t.ok(packed.length < text.length / 2)
+  t.strictSame(
+    lengths.filter(length => textOf(unpackPrefix(packed, length)) !== text.slice(0, length)),
+    []
+  )
+  for (const at of [0, 2, 50])
+    t.equal(textOf(unpackWithInsertion(packed, at, Buffer.from('new'))), `${text.slice(0, at)}new${text.slice(at)}`)
+})

@@ -15,7 +15,8 @@ import {
   packThresholdBytes,
   packValue,
   unpackedLength,
-  unpackPrefix
+  unpackPrefix,
+  unpackWithInsertion
 } from '../../../../runtime/std/index.js'
 import { apiVersionOf, type Kind, selectableFields } from '../../../kinds/index.js'
 import type { ApiObject, MapIndex, Schemas } from '../../../object/index.js'
@@ -140,9 +141,10 @@ export class EntryFormat {
     return concatBytes([bytes.subarray(0, at), bytes.subarray(at + revisionText(revision).length)])
   }
 
-  /** Inserts the resource version into stored JSON. */
+  /** Inserts the resource version into stored JSON, which it unpacks if needed. */
   withRevision(stored: Uint8Array, revision: number): Uint8Array {
     const at = this.#prefix.length
+    if (isPacked(stored)) return unpackWithInsertion(stored, at, encoder.encode(revisionText(revision)))
     return spliceRevision(stored, at, at, revision)
   }
 
@@ -199,7 +201,7 @@ export class CacheEntry implements Selectable {
 
   /** A large object is unpacked on every access, at 2 ms per megabyte. */
   get bytes(): Uint8Array {
-    return this.#isPacked ? this.#format.withRevision(decodePackedValue(this.#rawBytes), this.revision) : this.#rawBytes
+    return this.#isPacked ? this.#format.withRevision(this.#rawBytes, this.revision) : this.#rawBytes
   }
 
   /** The JSON of a packed entry up to the end of its metadata, closed so that it is a valid object. */
