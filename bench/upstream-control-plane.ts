@@ -179,8 +179,11 @@ export class UpstreamControlPlane {
 }
 
 /** Runs `use` on a new API server, and stops the server even if `use` throws. Check `hasUpstream` first. */
-export async function withUpstream<R>(use: (upstream: UpstreamControlPlane) => Promise<R>): Promise<R> {
-  const upstream = (await UpstreamControlPlane.start()) as UpstreamControlPlane
+export async function withUpstream<R>(
+  use: (upstream: UpstreamControlPlane) => Promise<R>,
+  etcdServers = ''
+): Promise<R> {
+  const upstream = (await UpstreamControlPlane.start({ etcdServers })) as UpstreamControlPlane
   try {
     return await use(upstream)
   } finally {
