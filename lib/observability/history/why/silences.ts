@@ -41,8 +41,14 @@ export function findSilence(source: CauseSource, cause: SilenceCause, effect: Re
   const stopping = spans.filter(span => stops(span, address))
   const lasting = faultsOf(stopping.filter(span => coverageOf(span, period) >= lastingCoverage))
   const found = lasting.concat(reportsOfSender(source, cause, period))
-  if (found.length > 0) return found
   const setbacks = clockSetbacks(history, cause, effect)
+  if (found.length > 0) {
+    // The sender's clock may have used up a part of the silence before anything stopped the sender.
+    const hasUncountedRenewal = period.fromMs > effect.clusterMs - forMs
+    const stoppedMs = Math.min(...found.map(({ record }) => record.clusterMs))
+    const slowClocks = spans.filter(span => delaysTimers(span, address) && lastsBefore(span, stoppedMs, period))
+    return faultsOf(hasUncountedRenewal ? [...setbacks, ...slowClocks] : slowClocks).concat(found)
+  }
   if (setbacks.length > 0) return faultsOf(setbacks)
   const wasRenewed = lease !== undefined && hasLaterRenewal(history, lease, effect)
   // The first brief stop ended the incarnation that led. Later ones struck its successors.
@@ -66,6 +72,9 @@ export function findSilence(source: CauseSource, cause: SilenceCause, effect: Re
   const gap = describeGap(source, effect, `why ${describeActor(observer)} did not count that`)
   return `${sender} did renew its Lease. ${gap}`
 }
+
+const lastsBefore = (span: FaultSpan, toMs: number, period: Period): boolean =>
+  coverageOf({ ...span, toMs: Math.min(span.toMs, toMs) }, period) >= lastingCoverage
 
 /** A node's renewal counts only if its time is later than that of the one before. */
 function clockSetbacks(history: History, { address, forMs }: SilenceCause, effect: Recorded): FaultSpan[] {

@@ -147,6 +147,21 @@ for (const [name, records, faults] of silences)
     )
   })
 
+t.test('a missed heartbeat also leads to a clock that used up the first part of the silence', async t => {
+  const [created, lastRenewal, marked] = unreachable
+  const faultsOf = (renewalSeconds, ...records) =>
+    ask([created, { ...lastRenewal, clusterMs: renewalSeconds * 1000 }, marked, ...records], node).faults
+  const late = weak('a', 'clock', 'worker-1', { offsetMs: -600_000 })
+  const slow = weak('a', 'clock', 'worker-1', { rate: 0.1 })
+  const killAt = seconds => fault('b', seconds, never, 'down', 'worker-1')
+  const outage = [fault('b', 112, never, 'paused', 'control-0/apiserver'), failedRenewal]
+  t.strictSame(faultsOf(110, late, ...outage), ['a', 'b'], 'a renewal did not count, and the next one failed')
+  t.strictSame(faultsOf(110, late, killAt(115)), ['a', 'b'], 'a renewal did not count, and the kubelet died')
+  t.strictSame(faultsOf(100, late, killAt(105)), ['b'], 'the late clock dated no renewal')
+  t.strictSame(faultsOf(100, slow, ...outage), ['a', 'b'], 'a renewal was late, and then failed')
+  t.strictSame(faultsOf(100, slow, killAt(105)), ['b'], 'the kubelet died before its renewal was due')
+})
+
 t.test('faults are ruled out only if there has been none', async t => {
   t.match(ask(unreachable, node).steps[0]?.gap, /^No recorded fault explains why/)
   t.match(
