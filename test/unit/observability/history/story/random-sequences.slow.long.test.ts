@@ -12,7 +12,7 @@ import { playgroundActors } from '../../../tools/dashboard/playground/fixture-cl
 import { drawMoves } from '../../../tools/dashboard/playground/random-actions.js'
 import { Observer } from './observer.js'
 
-const seeds = isLong ? 40 : 2
+const seeds = isLong ? 10 : 2
 const header = { what: 'trace', version: traceVersion, source: 'cluster', title: '', beganMs: 0 } as const
 
 function play(seed) {

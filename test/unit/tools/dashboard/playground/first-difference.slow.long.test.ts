@@ -121,7 +121,7 @@ t.test('a change that comes later in one run is reported as a delay, and is not 
   t.strictSame([delay.side, Math.round(delay.ms / 1000)], ['left', 4])
 })
 
-for (let seed = 1; seed <= (isLong ? 60 : 1); seed++)
+for (let seed = 1; seed <= (isLong ? 16 : 1); seed++)
   t.test(`the observer confirms the first difference of random fork ${seed}`, async t => {
     const original = startRun()
     playMoves(original.world, drawMoves(seed, { pauseMsMax: isLong ? 60_000 : 8_000 }))

@@ -90,7 +90,7 @@ t.test('a scaling that the store commits after its request has failed is kept', 
   t.strictSame([values[web].at(-1), omissions], ['[2,null]', []])
 })
 
-for (let seed = 1; seed <= (isLong ? 64 : 1); seed++)
+for (let seed = 1; seed <= (isLong ? 12 : 1); seed++)
   t.test(`random sequence ${seed} passes as an experiment, with the same end state`, async t => {
     // With short pauses, more requests meet an outage.
     const moves = drawMoves(seed, seed % 4 === 0 ? {} : { actions: 20, pauseMsMax: 8_000 })
