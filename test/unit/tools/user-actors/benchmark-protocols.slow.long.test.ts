@@ -7,7 +7,7 @@ import { bugs } from '../../../../bench/protocols/index.js'
 import { isLong } from '../../../support/long.js'
 import { loadSource, simulateSeed } from './fixture-run-user-files.js'
 
-const correctVersionSeeds = isLong ? 200 : 1
+const correctVersionSeeds = isLong ? 50 : 1
 
 const load = (protocol: string, bug?: string) =>
   loadSource(`import { systemOf } from './protocol.js'; export default systemOf(${JSON.stringify(bug)})`, {

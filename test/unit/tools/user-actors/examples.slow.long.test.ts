@@ -6,10 +6,11 @@ import { supervisorOf } from '../../../../actors/supervisor.js'
 import { loadSystem, simulate } from '../../../../lib/tools/user-actors/index.js'
 import { compile, importCompiled } from '../../../../lib/tools/user-actors/node/index.js'
 import { command, runNode } from '../../../e2e/cli-cluster-harness.js'
-import { isLong, skipUnlessLong } from '../../../support/long.js'
+import { skipUnlessLong } from '../../../support/long.js'
 
 const findingSeedsMax = 36
-const passingSeeds = isLong ? 300 : 3
+/** The long tests of the guided search run a hundred seeds of each fixed example. */
+const passingSeeds = 3
 
 /** `work` names the actor, and the field of its published facts, that measure the example's progress. */
 const examples = [
