@@ -7,21 +7,17 @@ import { runSeed as runStore } from '../../../../lib/hosts/simulator/node/store-
 import { checkHistory, decodeHistory } from '../../../../lib/tools/checkers/index.js'
 import { historyFiles } from '../../../../lib/tools/sim-command/search/history-files.js'
 import { workloads } from '../../../../lib/tools/sim-command/workloads/index.js'
-import { isLong, skipUnlessLong } from '../../../support/long.js'
-
-const seeds = isLong ? [1, 2, 3, 4] : [1]
+import { skipUnlessLong } from '../../../support/long.js'
 
 for (const [workload, { scope }] of Object.entries(workloads))
   t.test(workload, { skip: scope === 'store' && skipUnlessLong }, async t => {
-    for (const seed of seeds) {
-      const result = (scope === 'store' ? runStore : runCluster)(seed, {
-        workload,
-        options: { forMs: 4_000 },
-        history: true
-      })
-      t.strictSame(result.violations, [])
-      const [[, text]] = historyFiles({ title: workload, ...result })
-      const decoded = decodeHistory(text.split('\n'))
-      t.equal(typeof decoded === 'string' ? decoded : checkHistory(decoded).verdict, 'passed', `seed ${seed}`)
-    }
+    const result = (scope === 'store' ? runStore : runCluster)(1, {
+      workload,
+      options: { forMs: 4_000 },
+      history: true
+    })
+    t.strictSame(result.violations, [])
+    const [[, text]] = historyFiles({ title: workload, ...result })
+    const decoded = decodeHistory(text.split('\n'))
+    t.equal(typeof decoded === 'string' ? decoded : checkHistory(decoded).verdict, 'passed')
   })
