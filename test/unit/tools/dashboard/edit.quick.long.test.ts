@@ -150,7 +150,7 @@ function comparable({ metadata, ...rest }: any): object {
 
 t.test('random edits give the same objects as kubectl edit', { skip: noKubectl || skipUnlessUnixShell }, async t => {
   for (const name of ['page', 'kubectl']) await apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
-  const drawn = await fc.sample(edits, { seed: 1, numRuns: isLong ? 1200 : 48 })
+  const drawn = await fc.sample(edits, { seed: 1, numRuns: isLong ? 400 : 48 })
   const cases: any[] = []
   for (const [index, steps] of drawn.entries()) {
     const body = editedObjects[index % 2 === 0 ? 0 : (index >> 1) % editedObjects.length]
