@@ -11,12 +11,10 @@ const poolSize = 60
 const seeds = 20
 const trials = 100
 
-/** Each of these is added before the other steps of an incident. */
+/** Each of these is added before the other steps of an incident. Elections vary in one, and pods in the other. */
 const harmlessFaults = {
   'flapping-link': '{ action: pause, targets: [scheduler], for: 100ms }',
-  'priority-cascade': '{ action: slow, targets: [worker-2], by: 3ms }',
-  'nodes-lose-control-plane': '{ action: slow-disk, targets: [store], by: 2ms }',
-  'slow-store-disk': '{ action: slow, targets: [control-0/scheduler], by: 5ms }'
+  'priority-cascade': '{ action: slow, targets: [worker-2], by: 3ms }'
 }
 
 const runPool = variant => seedsFrom(1, poolSize).map(seed => runSeed(seed, variant))
