@@ -3,6 +3,7 @@
 
 import t from 'tap'
 import { ClusterHistory } from '../../../../lib/observability/history/cluster/index.js'
+import { formatDurationUs, storyOf } from '../../../../lib/observability/history/story/index.js'
 import { formatTraceLine, traceVersion } from '../../../../lib/runtime/trace/index.js'
 import { Playground } from '../../../../lib/tools/dashboard/playground/index.js'
 import {
@@ -16,6 +17,7 @@ import { playgroundActors, webManifest } from './playground/fixture-cluster.js'
 
 const timeout = 60_000
 const second = 1_000_000
+const initialSpanUs = 2 * second
 
 function recordTrace() {
   const records = []
@@ -43,19 +45,23 @@ t.test('the Messages and Raft views work in Chromium', { ...unlessChromium, time
   const createRequest = findCreatingRequest(history, 'deployments/default/web')
 
   await t.test("the message list and its summary match the trace's messages in the displayed time span", async t => {
+    // The slider snaps to the story's sentences, so the span ends at one. It is the shortest that has the request.
+    const toUs = storyOf(history).find(({ atUs }) => atUs > createRequest.atUs).atUs
+    const zoomSteps = Math.floor(Math.log2(initialSpanUs / (toUs - createRequest.sentUs)))
+    const spanUs = initialSpanUs / 2 ** zoomSteps
+    const spanText = `in ${formatDurationUs(spanUs)}`
     const diagram = page.getByRole('application', { name: 'Messages over time' })
     await diagram.focus()
-    for (let presses = 0; presses < 9; presses++) await page.keyboard.press('+')
+    for (let presses = 0; presses < zoomSteps; presses++) await page.keyboard.press('+')
     await selectRange('1 s')
-    await seekTo(createRequest.atUs + 2_000)
+    await seekTo(toUs)
     const summary = page.locator('.message-list summary')
-    await summary.filter({ hasText: 'in 3.9 ms' }).click()
-    const spanUs = (2 * second) / 2 ** 9
+    await summary.filter({ hasText: spanText }).click()
     const expected = history
-      .messagesBetween(createRequest.atUs + 2_000 - spanUs, createRequest.atUs + 2_000)
+      .messagesBetween(toUs - spanUs, toUs)
       .filter(compileMessageFilter({ topics: new Set(topics), text: '' }))
     t.ok(expected.length > 5, `${expected.length} messages`)
-    t.match(await summary.textContent(), new RegExp(`^${expected.length} messages in 3.9 ms`))
+    t.match(await summary.textContent(), new RegExp(`^${expected.length} messages ${spanText}`))
     const lines = await page.locator('.message-list li').allTextContents()
     t.equal(lines.length, expected.length)
     for (const [at, message] of expected.entries())
