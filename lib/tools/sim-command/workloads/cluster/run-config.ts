@@ -111,6 +111,12 @@ const kindsMin = 2 // At least this many component faults and this many general 
  */
 const workerOutageShare = 0.5
 const strandShare = 0.4 // The fraction of multi-member runs in which a minority of the stores heals last.
+/**
+ * As in client-go, an informer backs off for up to a minute before it watches again. If its API server has restarted
+ * meanwhile, the watch has expired, and the informer backs off once more before it lists.
+ */
+const informerRecoveryMsMax = 2 * 60_000
+const reconcileMsMax = 30_000 // The time for the components' work, once their caches are current.
 const usersMax = 4
 // The fraction of runs with the informer client, which costs as much as two controllers.
 const informerCheckShare = 0.25
@@ -187,7 +193,7 @@ function drawConfig(seed: number, options: RunOptions): ClusterRunConfig {
     corruptible: Array.from({ length: (stores - 1) >> 1 }, (_, index) => `control-${stores - 1 - index}`),
     forMs: options.forMs ?? clusterDurationMs,
     calmMs: 10_000,
-    recoveryMs: 90_000,
+    recoveryMs: informerRecoveryMsMax + reconcileMsMax,
     args: {
       store: {
         // These limits are far below the defaults, so that snapshots and log rotation happen within seconds.
