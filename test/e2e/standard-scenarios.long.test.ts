@@ -132,7 +132,7 @@ t.test(
       deployment('limited', { container: { image: 'python', command: ['python', 'app.py'] } }),
       deployment('crashing', { container: { image: 'busybox', command: ['sh', '-c', 'echo no license; exit 3'] } })
     )
-    t.match(chaosRun(['-', '--scenarios', 'pod-dies'], manifests).report, {
+    t.match(chaosRun(['-', '--scenarios', 'pod-dies', '--container-output'], manifests).report, {
       host: 'simulator',
       findings: [{ id: 'cannot-start:deployment/crashing', evidence: [/no license/] }],
       objects: [{ status: 'exercised' }, { status: 'broken' }]
