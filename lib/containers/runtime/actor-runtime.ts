@@ -59,9 +59,14 @@ export abstract class ActorRuntime<Options extends ActorRuntimeOptions, Config e
       const pinged = yield* ask(shim, queryTimeoutMs, 'ping')
       if (!pinged.ok && pinged.error.code === 'unreachable') return true
     }
-    if (health === 'up') onRunning()
-    else onUnresponsive()
-    return health === 'up'
+    if (health === 'up') {
+      onRunning()
+      return true
+    }
+    // A timeout does not show that the runtime has ever started. The kubelet now waits for it, so it must start.
+    ensureStarted?.()
+    onUnresponsive()
+    return false
   }
 
   *relist(): Flow<'up' | 'dead' | 'hung'> {

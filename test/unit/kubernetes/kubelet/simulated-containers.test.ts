@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import type { Lease, Node } from '../../../../lib/kubernetes/kinds/index.js'
-import { Cluster, kubeletAddress, shimAddress } from './single-node-cluster.js'
+import { Cluster, containersAddress, kubeletAddress, shimAddress } from './single-node-cluster.js'
 
 const simulated = (more = {}) => new Cluster({ args: { runtime: 'simulated' as const, ...more } })
 const web = { containers: [{ name: 'web', image: 'nginx:1.27', imagePullPolicy: 'IfNotPresent' }] }
@@ -177,4 +177,18 @@ t.test('a runtime on demand starts with the first pod, and a restarted kubelet f
   cluster.world.killThread(kubeletAddress)
   cluster.advance(10_000)
   t.strictSame(cluster.status('web'), before)
+})
+
+t.test('a kubelet starts a runtime on demand if its first call to it times out', async t => {
+  const cluster = simulated({ hasRuntimeOnDemand: true })
+  const { world } = cluster
+  // This stands for a busy host, which is late to say that nothing runs at the address.
+  world.start(containersAddress, { name: 'silent', init: () => ({}), on: { list: ctx => ctx.defer() } })
+  world.killThread(kubeletAddress)
+  cluster.advance(10_000)
+  world.stop(containersAddress, 'stopped')
+  cluster.advance(60_000)
+  cluster.create('web', web)
+  cluster.advance(10_000)
+  t.ok(cluster.ready('web'))
 })
