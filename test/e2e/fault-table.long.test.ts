@@ -37,8 +37,9 @@ function createSubject(threads: RunningCluster): ClusterUnderTest {
     },
     sleep,
     async advance(ms) {
-      advancedMs += ms
       await threads.advance(ms)
+      // Real time counts towards an advance, so the clock gains less than `ms`.
+      advancedMs = Date.parse((await status()).clusterTime) - Date.now()
     },
     nowMs: () => Date.now() + advancedMs,
     incarnations: async () =>
