@@ -133,7 +133,7 @@ export const variants: Readonly<Record<string, readonly Variant[]>> = {
       }
     }
   ],
-  stop: [{ on: staleComponents }],
+  stop: [{ on: { ...staleComponents, 'control plane': apiFails } }],
   pause: [{ on: { ...onNode(isDown), ...onPod(isDown), ...stoppedComponents } }],
   partition: [{ on: isolation }],
   cut: [{ on: isolation }],
@@ -151,7 +151,7 @@ export const variants: Readonly<Record<string, readonly Variant[]>> = {
       on: onNode({ symptoms: [...isDown.symptoms, isNotImplemented('victim.start', 'the shortage', /do not run out/)] })
     }
   ],
-  shutdown: [{ options: { grace: '0=1s' }, on: onNode(isDown) }],
+  shutdown: [{ options: { grace: '0=1s' }, on: { ...onNode(isDown), 'control plane': apiFails } }],
   terminate: [{ isFinal: true, on: onNode(isDown) }],
   'slow-disk': [{ options: { by: '2s' }, on: { 'control plane': apiFails } }],
   'fill-disk': [{ on: { 'control plane': apiFails } }],

@@ -90,6 +90,7 @@ reorder:
   node: "warning: UDP"
   pod: "warning: UDP"
 shutdown:
+  control plane: effect
   node: effect
 skew:
   control plane: components
@@ -103,6 +104,7 @@ slow:
 slow-disk:
   control plane: effect
 stop:
+  control plane: effect
   kube-proxy: effect
   kubelet: effect
 terminate:

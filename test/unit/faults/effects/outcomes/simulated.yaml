@@ -80,6 +80,7 @@ reorder:
   node: "warning: UDP"
   pod: "warning: UDP"
 shutdown:
+  control plane: effect
   node: effect
 skew:
   control plane: components
@@ -93,6 +94,7 @@ slow:
 slow-disk:
   control plane: effect
 stop:
+  control plane: effect
   kubelet: effect
 terminate:
   node: effect
