@@ -69,7 +69,7 @@ const recipes = {
       cat >kube-proxy <<'END'\n${proxyStart}\nEND\nchmod +x kube-proxy`,
     config: { Cmd: ['kube-proxy'] }
   },
-  // The Node binary from the PATH, with its shared libraries. The image has no ld.so.cache, so they also go to /usr/lib.
+  // The Node binary from the PATH. The image has no ld.so.cache, so its shared libraries also go to /usr/lib.
   node: {
     script: `mkdir -p opt usr/lib; cp "$(node -p process.execPath)" opt/node
       libraries=$(ldd opt/node | grep -o '/[^ ]*'); cp -L --parents -t . $libraries; cp -L -t usr/lib $libraries`,
