@@ -26,8 +26,10 @@ const releasesDir = fileURLToPath(new URL('../../../test/e2e/released/', import.
 const read = (file: string): Buffer => readFileSync(path.join(releasesDir, file))
 const readList = (file: string): string[] => read(file).toString().trim().split(/[,\n]/)
 /** The releases whose cluster has a third node that was added. */
-const recentReleases = ['9facf667', '45ac9b6c', '6d35497b8', '24a4cc5bf'] as const
+const recentReleases = ['9facf667', '45ac9b6c', '6d35497b8', '24a4cc5bf', '9fc3b21e6', '27ecd4436'] as const
 const laterReleases = ['f9b3146d', ...recentReleases] as const
+/** Only the long tests open these, because their format equals that of a later release. */
+const supersededReleases = ['6d35497b8', '24a4cc5bf', '9fc3b21e6']
 const longTestOptions = { timeout: 300_000, skip: skipUnlessLong }
 
 async function startWithData(
@@ -244,7 +246,7 @@ t.test(
 for (const release of recentReleases) {
   t.test(
     `a data directory of release ${release} opens with its volumes and its added node`,
-    { timeout: 300_000, skip: release === '45ac9b6c' && skipUnlessLong },
+    { timeout: 300_000, skip: ['45ac9b6c', ...supersededReleases].includes(release) && skipUnlessLong },
     async t => {
       const cluster = await startFromDataDir(t, release)
       await assertVolumeData(t, cluster)
@@ -259,7 +261,7 @@ for (const release of recentReleases) {
 
   t.test(
     `a snapshot of release ${release} is restored with its objects`,
-    { timeout: 300_000, skip: (release === '9facf667' || release === '45ac9b6c') && skipUnlessLong },
+    { timeout: 300_000, skip: release !== '27ecd4436' && skipUnlessLong },
     async t => assertShopObjects(t, await startFromSnapshot(t, release), release)
   )
 }
@@ -270,7 +272,9 @@ const traceCounts = {
   '9facf667': { actor: 674, object: 539, load: 1284, note: 14 },
   '45ac9b6c': { actor: 114, object: 312, watch: 133, load: 79, note: 9 },
   '6d35497b8': { actor: 151, object: 328, watch: 134, load: 181, note: 9 },
-  '24a4cc5bf': { actor: 175, object: 333, watch: 135, load: 215, note: 10, message: 4767 }
+  '24a4cc5bf': { actor: 175, object: 333, watch: 135, load: 215, note: 10, message: 4767 },
+  '9fc3b21e6': { actor: 134, object: 323, watch: 134, load: 117, note: 9, history: 155 },
+  '27ecd4436': { actor: 135, object: 323, watch: 134, load: 121, note: 9, history: 155 }
 }
 
 for (const release of laterReleases) {
@@ -286,6 +290,7 @@ for (const release of laterReleases) {
 // Upgrades -------------------------------------------------------------------------------------------------
 
 for (const release of ['fcfb5f8', ...laterReleases] as const) {
+  if (supersededReleases.includes(release)) continue
   t.test(
     `the data of release ${release} survives each upgrade up to the latest Kubernetes version`,
     { ...longTestOptions, timeout: 600_000 },
