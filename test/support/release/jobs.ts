@@ -70,8 +70,7 @@ const conformanceJobs = kubernetesVersions.map(version => {
   const program = join(tools, `e2e-${version}.test`)
   return step(`conformance-${version}`, [node, 'dist/test/compare/conformance.js', program], {
     variables: { KABUKI_KUBERNETES_VERSION: version },
-    missing: !existsSync(program) && `there is no e2e-${version}.test`,
-    runsAlone: true
+    missing: !existsSync(program) && `there is no e2e-${version}.test`
   })
 })
 
@@ -87,12 +86,12 @@ export const releaseJobs: readonly Job[] = [
   soak,
   step('compare-faults', compare('faults', '--recorded'), { runsAlone: true }),
   step('compare-matrix', compare('matrix', '--only', `^lifecycles/(${matrixColumns.join('|')})$`), { runsAlone: true }),
+  ...conformanceJobs,
   ...longJobs,
   step(
     'tarball',
     inEmptyFolder('npm pack --silent "$0"; echo {} >package.json; npm install ./*.tgz; npx --no-install kabuki demo')
-  ),
-  ...conformanceJobs
+  )
 ]
 
 /** Selects jobs by their part or by the start of their name. Without words, it selects all. */
