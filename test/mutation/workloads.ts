@@ -476,6 +476,27 @@ export const mutationWorkloads = {
       troubleEveryMs: 1500
     }
   },
+  // This kills the store's leader while many writes wait for slow disks, so that their outcomes are unknown.
+  interruptedWrites: {
+    runner: 'cluster',
+    overrides: {
+      shape: { ...smallCluster, apiservers: 2 },
+      holds: false,
+      stranded: 0,
+      users: 12,
+      deploymentsMax: 1,
+      replicasMax: 1,
+      thinkMs: 50,
+      timeoutMs: 10_000,
+      forMs: 15_000,
+      calmMs: 2000,
+      syncUs: 20_000,
+      journey: ['killStoreLeader'],
+      journeyEveryMs: 2000,
+      troubles: [],
+      troubleEveryMs: 1500
+    }
+  },
   // This runs one API server, and many users who update, delete and create shared objects.
   sharedObjects: {
     runner: 'cluster',

@@ -112,8 +112,8 @@ export const apiMutations: readonly Mutation[] = [
       '[Jepsen: jetcd 0.8.2](https://jepsen.io/analyses/jetcd-0.8.2): a transaction appeared to fail and took effect',
     file: 'lib/kubernetes/apiserver/storage/store-client.ts',
     replace: [['uncertain ||= !outcome.error.definite', 'uncertain ||= false']],
-    workload: 'apiservers',
-    caught: { seeds: 3, of: 6 },
+    workload: 'interruptedWrites',
+    caught: { seeds: 4, of: 4 },
     seedsMax: 20,
     caughtBy: [
       'every change of an object is one that somebody asked for and was not refused',
