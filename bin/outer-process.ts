@@ -3,12 +3,12 @@
 import { startInnerProcess } from '../lib/hosts/threads/namespaces/index.js'
 import { restoreCallerEnv } from '../lib/runtime/threads/index.js'
 import type { StartupReport } from '../lib/testing/index.js'
-import { describeError, writeError } from './output.js'
+import { describeError, printWarning } from './output.js'
 
 restoreCallerEnv()
 
 try {
-  const inner = await startInnerProcess(process.argv.slice(2), text => writeError(`warning: ${text}\n`))
+  const inner = await startInnerProcess(process.argv.slice(2), printWarning)
   await inner.exited
 } catch (error) {
   process.stdout.write(`${JSON.stringify({ error: describeError(error) } satisfies StartupReport)}\n`)

@@ -48,6 +48,11 @@ function reportLostOutput({ code }: NodeJS.ErrnoException): void {
 export const wrapOnTerminal = (text: string, { isTTY, columns }: NodeJS.WriteStream = process.stdout): string =>
   isTTY ? wrapHints(text, columns || widthDefault) : text
 
+export const warningPrefix = 'warning: '
+
+export const printWarning = (text: string): void =>
+  writeError(`${wrapOnTerminal(warningPrefix + text, process.stderr)}\n`)
+
 /** Prints an error on stderr. */
 export function printError(error: unknown, onWritten?: () => void): void {
   const text = toPrintable(withNpxPrefix(`kabuki: ${describeError(error)}`))

@@ -12,7 +12,7 @@ import {
 import { ImageStore } from '../../../lib/containers/image-store/node/index.js'
 import { parseImage } from '../../../lib/containers/registry/index.js'
 import { formatTable } from '../../format/table.js'
-import { write, writeError, writeJson } from '../../output.js'
+import { printWarning, write, writeJson } from '../../output.js'
 import { formatSize, runInUserNamespace } from './change-cache-in-user-namespace.js'
 import { formatCommand, listPrograms, removeProgram } from './host-program-images.js'
 
@@ -53,9 +53,9 @@ export async function load(
 function warnIfOverLimit(images: readonly ListedImage[]): void {
   const [bytes, bytesMax] = [cacheBytesOf(images), cacheBytesMaxOf(process.env)]
   if (bytes <= bytesMax) return
-  writeError(
-    `warning: the image cache holds ${formatSize(bytes)}, over its limit of ${formatSize(bytesMax)}. Loaded images and those in use are never ` +
-      'evicted: run `kabuki image remove`, or raise KABUKI_IMAGE_CACHE_SIZE\n'
+  printWarning(
+    `the image cache holds ${formatSize(bytes)}, over its limit of ${formatSize(bytesMax)}. Loaded images and those in use are never ` +
+      'evicted: run `kabuki image remove`, or raise KABUKI_IMAGE_CACHE_SIZE'
   )
 }
 

@@ -4,6 +4,7 @@ import * as fs from 'node:fs'
 import type { MemberRemoved } from '../../../lib/hosts/threads/index.js'
 import type { MemberLine } from '../../../lib/kubernetes/health/index.js'
 import { formatTable } from '../../format/table.js'
+import { wrapOnTerminal } from '../../output.js'
 import { type CommandOptions, callCluster, printResult } from '../control-client.js'
 
 const timeoutMs = 60_000
@@ -20,7 +21,7 @@ export async function exportKeys(file: string, options: CommandOptions): Promise
     printResult(
       options,
       { file, cluster: keys.cluster },
-      `wrote ${file}: anyone who has it controls cluster ${keys.cluster}.\n${hint}`
+      wrapOnTerminal(`wrote ${file}: anyone who has it controls cluster ${keys.cluster}.\n${hint}`)
     )
   } catch (error) {
     fs.rmSync(file, { force: true })

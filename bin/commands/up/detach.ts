@@ -9,7 +9,7 @@ import { callControl, controlSocketPath } from '../../../lib/io/control/node/ind
 import { hasSignals } from '../../../lib/runtime/platform/index.js'
 import { launchEnv, launchOptions } from '../../../lib/runtime/threads/index.js'
 import { Interruption } from '../../interrupt-signals.js'
-import { writeError } from '../../output.js'
+import { printWarning, warningPrefix, writeError } from '../../output.js'
 import { printResult } from '../control-client.js'
 import { type ConnectionInfo, etcdAccessOf, formatConnectionInfo } from './connection-info.js'
 import type { UpOptions } from './flags-to-cluster-options.js'
@@ -71,7 +71,8 @@ export async function detach(options: UpOptions): Promise<void> {
     logs: path.dirname(log),
     pid
   }
-  for (const line of readLogLines(log, logOffset)) if (line.startsWith('warning: ')) writeError(`${line}\n`)
+  for (const line of readLogLines(log, logOffset))
+    if (line.startsWith(warningPrefix)) printWarning(line.slice(warningPrefix.length))
   const portNotice =
     new URL(api).port === String(port) ? '' : `  port ${port} is taken: the API is on ${new URL(api).port}\n`
   const notes = readLogLines(log, logOffset).flatMap(line =>

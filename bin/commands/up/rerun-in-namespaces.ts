@@ -2,11 +2,11 @@
 
 import { constants } from 'node:os'
 import { startInnerProcess } from '../../../lib/hosts/threads/namespaces/index.js'
-import { writeError } from '../../output.js'
+import { printWarning, writeError } from '../../output.js'
 import { runUserProgramOrReport } from '../../run-with-kubeconfig.js'
 
 export async function upInNamespaces(program: readonly string[]): Promise<void> {
-  const inner = await startInnerProcess(process.argv.slice(1), text => writeError(`warning: ${text}\n`))
+  const inner = await startInnerProcess(process.argv.slice(1), printWarning)
   const first = await Promise.race([inner.ready.then(kubeconfig => ({ kubeconfig })), inner.exited])
   if (typeof first === 'object') {
     const code = await runUserProgramOrReport(program, first.kubeconfig)

@@ -11,7 +11,7 @@ import {
 import { Interruption } from '../../interrupt-signals.js'
 import { printVersionHints } from '../../kubernetes-version-hints.js'
 import { wrapHints } from '../../npx-prefix.js'
-import { printError, wrapOnTerminal, write, writeError } from '../../output.js'
+import { printError, printWarning, write, writeError } from '../../output.js'
 import { runUserProgramOrReport } from '../../run-with-kubeconfig.js'
 import { printResult } from '../control-client.js'
 import { type ConnectionInfo, etcdAccessOf, formatConnectionInfo } from './connection-info.js'
@@ -65,7 +65,7 @@ function warnOfWebhook({ topology, runtime }: Cluster): void {
   const facts = servers
     .map(({ address }) => runtime.facts.of(address))
     .find(published => published?.webhookBlocksStart === true)
-  if (facts !== undefined) writeError(`${wrapOnTerminal(`warning: ${facts.webhookProblem}`, process.stderr)}\n`)
+  if (facts !== undefined) printWarning(String(facts.webhookProblem))
 }
 
 /** The cluster keeps running if reporting fails. */
