@@ -8,7 +8,14 @@ import { isLong } from '../../../support/long.js'
 const runs = [
   { run: runStore, seed: 3, order: { workload: 'kv', options: { forMs: 3_000 } } },
   { run: runStore, seed: 10, order: { workload: 'membership', options: { forMs: 3_000 } } },
-  { run: runCluster, seed: 7, order: { workload: 'kubernetes', options: { forMs: 20_000 } } }
+  {
+    run: runCluster,
+    seed: 7,
+    order: {
+      workload: 'kubernetes',
+      options: { forMs: 20_000, faults: ['killStoreLeader'], plan: { journeyEveryMs: 1_000 } }
+    }
+  }
 ]
 
 t.test('a run is the same with and without an observer', async t => {
