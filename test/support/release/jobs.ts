@@ -70,7 +70,9 @@ const conformanceJobs = kubernetesVersions.map(version => {
   const program = join(tools, `e2e-${version}.test`)
   return step(`conformance-${version}`, [node, 'dist/test/compare/conformance.js', program], {
     variables: { KABUKI_KUBERNETES_VERSION: version },
-    missing: !existsSync(program) && `there is no e2e-${version}.test`
+    missing: !existsSync(program) && `there is no e2e-${version}.test`,
+    // Its load grows for a minute, so several would start at once, and starve their stores into elections.
+    isSerial: true
   })
 })
 

@@ -19,6 +19,8 @@ export interface Job extends NamedJob {
   readonly maySkip?: RegExp
   /** The job fills the machine at times, so only background jobs run beside it. */
   readonly runsAlone?: boolean
+  /** Jobs with this flag run one after another, beside the others. */
+  readonly isSerial?: boolean
   /** The job's result does not depend on how fast it runs. */
   readonly isBackground?: boolean
 }
@@ -26,9 +28,10 @@ export interface Job extends NamedJob {
 const hourMs = 3_600_000
 /** A background job may get almost no processor time for as long as the others run. */
 export const timeoutMsOf = ({ isBackground }: Pick<Job, 'isBackground'>): number => (isBackground ? 3 : 1) * hourMs
-/** Each running job has a slot, whose number it gets in TAP_JOB_ID. The last two slots are for background jobs. */
+/** Each running job has a slot, whose number it gets in TAP_JOB_ID. Background and serial jobs have their own. */
 const slots = Array.from({ length: Math.min(7, 3 * availableParallelism()) }, (_, slot) => slot)
 const backgroundSlots = [7, 8]
+const serialSlot = 9
 const sampleMs = 5_000
 const spareCoresMin = 0.9
 const lowestPriority = 19
@@ -50,9 +53,12 @@ export async function runJobs(
   const runBackground = async (slot: number): Promise<void> => {
     for (const job of background) await run(job, slot)
   }
-  const foreground = runnable.filter(job => !job.isBackground && !job.runsAlone)
+  const foreground = runnable.filter(job => !job.isBackground && !job.runsAlone && !job.isSerial)
+  const runSerial = async (): Promise<void> => {
+    for (const job of runnable) if (job.isSerial) await run(job, serialSlot)
+  }
   const runForeground = async (): Promise<void> => {
-    await runSideBySide(foreground, run)
+    await Promise.all([runSerial(), runSideBySide(foreground, run)])
     for (const job of runnable) if (job.runsAlone) await run(job, 0)
   }
   await Promise.all([...backgroundSlots.map(runBackground), runForeground()])
