@@ -1,7 +1,8 @@
 // Prints output and errors. A closed pipe is not an error: after `kabuki up | head -3` the cluster keeps running.
 // Everything passes through `toPrintable`, so that text from one user cannot control another user's terminal.
 
-import { existsSync, fstatSync, writeFileSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
+import { Socket } from 'node:net'
 import * as path from 'node:path'
 import { toPrintable } from '../lib/runtime/std/index.js'
 import { failOnExit } from './exit-codes.js'
@@ -20,7 +21,8 @@ export const writeError = (text: string, onWritten?: () => void): void =>
 
 /** Like `writeData`, but rejects if any of the text is lost. Node's stream ignores a write that fills the disk. */
 export async function writeAllData(text: string): Promise<void> {
-  if (fstatSync(process.stdout.fd).isFile()) return writeFileSync(process.stdout.fd, toPrintable(text))
+  const isPipeOrTerminal: boolean = process.stdout instanceof Socket
+  if (!isPipeOrTerminal) return writeFileSync(process.stdout.fd, toPrintable(text))
   const error = await new Promise<NodeJS.ErrnoException | null | undefined>(resolve =>
     process.stdout.write(toPrintable(text), resolve)
   )
