@@ -24,11 +24,13 @@ const repeatsEarlierBlock = /--mended|lock-mended|sim counter|^for seed/m
 const quickStart = 'docs/getting-started/quick-start.md'
 /** These need programs that the emulated systems lack: runc, Prometheus and a kubelet. */
 const linuxGuides = ['run-real-images.md', 'test-your-alerts.md', 'use-several-machines.md']
-const guides = readdirSync('docs/guides').filter(name => !linuxGuides.includes(name))
+/** This only runs a study, as measure-a-cluster.md does. */
+const studyGuide = 'overload-a-cluster.md'
+const guides = readdirSync('docs/guides').filter(name => !linuxGuides.includes(name) && name !== studyGuide)
 const portablePages: readonly string[] = ['README.md', quickStart, ...guides.map(name => `docs/guides/${name}`)]
 
 /** Adds one subtest for each page, except for the guides in `leftOut`. */
-export async function runPages(t: Test, system: EmulatedSystem, leftOut: readonly string[]): Promise<void> {
+export async function runPages(t: Test, system: EmulatedSystem, leftOut: readonly string[] = []): Promise<void> {
   const pages = portablePages.filter(name => !leftOut.includes(basename(name)))
   for (const name of pages.filter(name => new RegExp(process.env.ONLY ?? '').test(name)))
     await t.test(`the commands in ${name} work`, { timeout: 0 }, async t => {

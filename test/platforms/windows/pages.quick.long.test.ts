@@ -7,8 +7,6 @@ import { unlessWine, windows } from './wine.js'
 
 /** npm puts this before the program in every `.cmd` file that it installs. */
 const shimPrefix = 'endLocal & goto #_undefined_# 2>NUL || title %COMSPEC% & '
-/** The imitation of macOS runs this guide. It only runs a study, as measure-a-cluster.md does. */
-const leftOut = ['overload-a-cluster.md']
 
 t.test('the manual works with Windows Node behind a proxy', unlessWine, async t => {
   const probe = await runInProject(windows, 'wine cmd /c probe.cmd', {
@@ -25,5 +23,5 @@ t.test('the manual works with Windows Node behind a proxy', unlessWine, async t 
       if [ "$2" = demo ]; then command npx "$@"; return; fi
       npm_lifecycle_script=kabuki node "$modules/kabuki/dist/bundle/launcher.js" "\${@:2}"
     }`
-  await runPages(t, { ...windows, setup }, leftOut)
+  await runPages(t, { ...windows, setup })
 })
