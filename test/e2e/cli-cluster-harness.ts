@@ -290,9 +290,13 @@ const undisturbedTriesMax = 5
 /**
  * Runs `chaos run` again while it reports that this machine stood still, which leaves a data check without a verdict.
  */
-export async function runUndisturbed(args: readonly string[], env: Record<string, string> = {}): Promise<Output> {
+export async function runUndisturbed(
+  args: readonly string[],
+  env: Record<string, string> = {},
+  timeoutMs = runTimeoutMs
+): Promise<Output> {
   for (let tries = 1; ; tries++) {
-    const output = await runNode(args, env)
+    const output = await runNode(args, env, timeoutMs)
     if (output.code !== 2 || !/too\s+busy/.test(output.stderr) || tries === undisturbedTriesMax) return output
   }
 }

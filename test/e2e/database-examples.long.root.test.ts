@@ -11,6 +11,8 @@ import { containerSkipReason } from './containers/host-requirements.js'
 import { operatorManifests, operatorWorkload } from './redis-failover-operator.js'
 
 const folder = 'examples/databases'
+/** Real containers keep real time, so the partitions of three nodes take six minutes. */
+const scenariosMsMax = 600_000
 /** What each experiment must find. The safe ones find nothing. */
 const findings = {
   'etcd-linearizable-reads.yaml': undefined,
@@ -50,7 +52,7 @@ t.test(
     }
     await t.test(
       'the scenarios hit the primary that an operator has created, until it has failed over',
-      { timeout: 600_000 },
+      { timeout: scenariosMsMax },
       async t => {
         const directory = t.testdir({
           'app.json': JSON.stringify(operatorManifests),
@@ -66,7 +68,8 @@ t.test(
         ]
         const { stdout } = await runUndisturbed(
           [command, 'chaos', 'run', `${directory}/app.json`, ...flags, '--out', directory, '-o', 'json'],
-          env
+          env,
+          scenariosMsMax
         )
         const { findings, scenarios, errors } = JSON.parse(stdout)
         t.strictSame(
