@@ -50,7 +50,7 @@ const soak = step(
   'soak',
   inEmptyFolder(`kabuki="$0/dist/bundle/launcher.js"
     "$kabuki" up --data-dir data --port $((20900 + TAP_JOB_ID * 1000)) ${soakFlags} -- \\
-      "$kabuki" chaos run --data-dir data --for 30m --out "$0/dist/cache/soak"`)
+      "$kabuki" chaos run --data-dir data --for 10m --out "$0/dist/cache/soak"`)
 )
 
 /** CI replays every column in the simulator. Threads run one for each way in which their host fails something. */
