@@ -98,6 +98,17 @@ t.test("a job does not inherit the folders that npm chose for the check's own us
   t.equal(resultOf(jobs, await runRecorded(jobs, { ...savedIn(t.testdir()), print })), 'passed')
 })
 
+t.test('the jobs of a run share a folder, which a later run on other source does not see', async t => {
+  const saved = { ...savedIn(t.testdir()), print }
+  const packs = "fs.writeFileSync(process.env.TEST_RUN_FOLDER + '/tarball', '', { flag: 'wx' });"
+  const reads = "fs.readFileSync(process.env.TEST_RUN_FOLDER + '/tarball');"
+  for (const source of ['a', 'b']) {
+    const revision = { commit: source, source, node: '26.0.0' }
+    const jobs = [packs, reads].map((script, at) => job(`${source}${at}`, script + prints('ok 1'), { isSerial: true }))
+    t.equal(resultOf(jobs, await runRecorded(jobs, { ...saved, revision })), 'passed', source)
+  }
+})
+
 t.test('a missing prerequisite counts unless the user allows it', async t => {
   const attempts = { a: [{ missing: ['there is no wine', 'this needs root'] }], b: [{ missing: [] }] }
   t.strictSame(unallowedSkips(attempts), ['there is no wine', 'this needs root'])

@@ -46,7 +46,11 @@ export async function runJobs(
   logFolder: string,
   onEnd: (job: Job, attempt: Attempt) => void
 ): Promise<void> {
-  const run: Run = async (job, slot) => onEnd(job, await runJob(job, slot, logFolder))
+  // The jobs share what they build from the source, such as the tarball. A later run may have another source.
+  const sharedFolder = path.resolve(logFolder, 'shared')
+  fs.rmSync(sharedFolder, { recursive: true, force: true })
+  fs.mkdirSync(sharedFolder)
+  const run: Run = async (job, slot) => onEnd(job, await runJob(job, slot, logFolder, sharedFolder))
   for (const job of jobs) if (job.missing) onEnd(job, { result: 'not run', seconds: 0, missing: [job.missing] })
   const runnable = jobs.filter(job => !job.missing)
   const background = runnable.filter(job => job.isBackground).values()
@@ -113,13 +117,13 @@ function takeCpuSeconds(): number | undefined {
   return Math.round(ticks / 100)
 }
 
-async function runJob(job: Job, slot: number, logFolder: string): Promise<Attempt> {
+async function runJob(job: Job, slot: number, logFolder: string, sharedFolder: string): Promise<Attempt> {
   const { name, command, variables, maySkip } = job
   const log = path.join(logFolder, `${name.replace(/\W+/g, '-')}.${Date.now().toString(36)}.log`)
   const output = fs.openSync(log, 'a')
   const startedMs = performance.now()
   const inherited = Object.fromEntries(Object.entries(process.env).filter(([name]) => !npmOwnSettings.test(name)))
-  const env = { ...inherited, TAP_JOB_ID: String(slot), TEST_RUN_FOLDER: path.resolve(logFolder), ...variables }
+  const env = { ...inherited, TAP_JOB_ID: String(slot), TEST_RUN_FOLDER: sharedFolder, ...variables }
   const child = spawn(command[0], command.slice(1), { env, stdio: ['ignore', output, output], detached: true })
   if (job.isBackground) lowerPriority(child.pid as number)
   const endGroup = (signal: NodeJS.Signals): void => {
