@@ -7,8 +7,10 @@ import { unlessWine, windows } from './wine.js'
 
 const prelude = `exec 2>&1
   ${installCommand}
+  # Node renames its main thread, so only the command line shows the program.
+  nodes() { pgrep "$@" -f '^[^ ]*node[.]exe'; }
   eventually() { for second in $(seq 180); do eval "$1" && return; sleep 1; done; }
-  remaining() { eventually '! pgrep -x node.exe >/dev/null'; echo "remaining: $(pgrep -cx node.exe)"; }`
+  remaining() { eventually '! nodes >/dev/null'; echo "remaining: $(nodes -c)"; }`
 
 t.test('programs, pods and sockets work with Windows Node', unlessWine, async t => {
   const checks = readFileSync('test/platforms/windows/checks.mjs', 'utf8')
@@ -34,7 +36,7 @@ t.test('neither Ctrl-C nor a kill leaves a process behind, and the cluster start
       $kabuki image add tool:1 -- ./tool
       kubectl get pod tool || kubectl run tool --image=tool:1
       eventually 'test -f started && echo "the program runs"'
-      kill -$signal $(pgrep -ox node.exe)
+      kill -$signal $(nodes -o)
       wait $!
       echo "$signal: $?"
       remaining
