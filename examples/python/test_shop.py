@@ -4,12 +4,27 @@ pip install kubernetes pytest
 npx --no-install kabuki up -- pytest
 """
 
+import time
 from pathlib import Path
+from urllib.error import URLError
 from urllib.request import urlopen
 
 from kubernetes import client, config, utils, watch
 
 MANIFESTS = Path(__file__).parent.parent / "shop.yaml"
+
+
+def visit(url):
+    """Retries, because a Service's rules follow a moment after its pods are ready."""
+    deadline = time.monotonic() + 10
+    while True:
+        try:
+            with urlopen(url) as page:
+                return page.read()
+        except URLError:
+            if time.monotonic() > deadline:
+                raise
+            time.sleep(0.2)
 
 
 def test_shop_responds_on_its_node_port():
@@ -20,5 +35,4 @@ def test_shop_responds_on_its_node_port():
     assert any(event["object"].status.ready_replicas == 2 for event in deployments)
 
     service = client.CoreV1Api().read_namespaced_service("shop", "default")
-    with urlopen(f"http://127.0.0.1:{service.spec.ports[0].node_port}") as page:
-        assert page.read() == b"open, with tea and biscuits"
+    assert visit(f"http://127.0.0.1:{service.spec.ports[0].node_port}") == b"open, with tea and biscuits"

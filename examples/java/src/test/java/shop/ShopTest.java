@@ -3,6 +3,7 @@ package shop;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import java.net.ConnectException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -23,7 +24,21 @@ class ShopTest {
 
       var port = client.services().inNamespace("default").withName("shop").get().getSpec().getPorts().get(0).getNodePort();
       var page = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port)).build();
-      assertEquals("open, with tea and biscuits", HttpClient.newHttpClient().send(page, BodyHandlers.ofString()).body());
+      assertEquals("open, with tea and biscuits", visit(page));
+    }
+  }
+
+  /** Retries, because a Service's rules follow a moment after its pods are ready. */
+  private static String visit(HttpRequest page) throws Exception {
+    try (var http = HttpClient.newHttpClient()) {
+      for (var tries = 1; ; tries++) {
+        try {
+          return http.send(page, BodyHandlers.ofString()).body();
+        } catch (ConnectException refused) {
+          if (tries == 50) throw refused;
+          Thread.sleep(200);
+        }
+      }
     }
   }
 }
