@@ -10,7 +10,7 @@ import { simulatedRunOf } from './counterfactuals/simulated-run.js'
 /** The explanations were corrected on the seeds up to 1,080. To measure them, set `FIRST_SEED` to a fresh one. */
 const { FIRST_SEED = '1001', ANSWERS = isLong ? '1000' : '20' } = process.env
 
-t.setTimeout(3_000_000)
+t.setTimeout(0) // At a low priority, it may get almost no processor time.
 
 t.test('the plans draw from every kind of fault', async t => {
   const plans = Array.from({ length: 200 }, (_, seed) => planFaults(seed, 'simulator'))
@@ -23,7 +23,7 @@ t.test('the plans draw from every kind of fault', async t => {
   )
 })
 
-t.test('a change needs the faults that its answer names, and no others', { timeout: 3_000_000 }, async t => {
+t.test('a change needs the faults that its answer names, and no others', { timeout: 0 }, async t => {
   const verdicts = []
   for (let seed = Number(FIRST_SEED); verdicts.length < Number(ANSWERS); seed++) {
     const plan = planFaults(seed, 'simulator')
