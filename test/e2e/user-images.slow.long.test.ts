@@ -29,8 +29,12 @@ const addImage = (name: string, argv: readonly string[], ...options: string[]) =
   runNode([command, 'image', 'add', name, '--data-dir', cluster.dataDir, '--cwd', examples, ...options, '--', ...argv])
 const get = async (pod: string, path = '/'): Promise<string> =>
   cluster.kubectlOk('get', '--raw', `/api/v1/namespaces/default/pods/${pod}:8080/proxy${path}`)
+/** After a restart, another pod may have the address that this pod's status still shows. */
 const getAppInfo = (pod: string): Promise<{ pids: number[]; args: string[]; env: Record<string, string> }> =>
-  until(`${pod} responds`, async () => JSON.parse(await get(pod)))
+  until(`${pod} responds`, async () => {
+    const info = JSON.parse(await get(pod))
+    return info.env.HOSTNAME === pod && info
+  })
 const statusOf = async (pod: string) => (await cluster.get('pod', pod)).status.containerStatuses[0]
 const untilWaitingMessage = (pod: string, pattern: RegExp) =>
   until(`${pod}: ${pattern}`, async () => pattern.test((await statusOf(pod)).state.waiting.message))
