@@ -13,7 +13,6 @@ import { formatMisses } from '../support/misses.js'
 const knownMisses = [
   'roll DaemonSet 25',
   'roll StatefulSet 29',
-  'delete the namespace of Deployment 35',
   'delete the namespace of Deployment 276',
   'create Pod 68',
   'create Job 5',
