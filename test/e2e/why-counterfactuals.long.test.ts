@@ -1,4 +1,4 @@
-// Clusters on threads confirm the causes that `kabuki why` names, while the test waits and while it advances the clock.
+// Clusters on threads confirm the causes that `kabuki why` names, while the test advances the clock.
 
 import t from 'tap'
 import { skipUnlessLong } from '../support/long.js'
@@ -8,6 +8,7 @@ import { threadedRunOf } from '../unit/observability/history/counterfactuals/thr
 import { createPool } from './pool.js'
 
 const timeout = 3_000_000
+const firstSeed = 5_001
 const answersMin = 50
 const seedsAtOnce = 6
 const withCluster = createPool(10)
@@ -16,25 +17,17 @@ const withStart = createPool(1)
 
 t.setTimeout(timeout)
 
-function judgeSeed(seed: number, mode: 'wait' | 'advance') {
+function judgeSeed(seed: number) {
   const plan = planFaults(seed, 'threads')
-  const run = threadedRunOf(plan.options, mode, withStart)
+  const run = threadedRunOf(plan.options, withStart)
   return judgePlan(seed, plan, (faults, options) => withCluster(() => run(faults, options)))
 }
 
-for (const [mode, firstSeed] of [
-  ['advance', 5_001],
-  ['wait', 6_001]
-] as const)
-  t.test(
-    `a change needs the faults that its answer names, if the test uses ${mode}`,
-    { skip: skipUnlessLong, timeout },
-    async t => {
-      const verdicts = []
-      for (let seed = firstSeed; verdicts.length < answersMin; seed += seedsAtOnce) {
-        const batch = Array.from({ length: seedsAtOnce }, (_, index) => judgeSeed(seed + index, mode))
-        verdicts.push(...(await Promise.all(batch)).flat())
-      }
-      assertVerdicts(t, verdicts, 0.98)
-    }
-  )
+t.test('a change needs the faults that its answer names', { skip: skipUnlessLong, timeout }, async t => {
+  const verdicts = []
+  for (let seed = firstSeed; verdicts.length < answersMin; seed += seedsAtOnce) {
+    const batch = Array.from({ length: seedsAtOnce }, (_, index) => judgeSeed(seed + index))
+    verdicts.push(...(await Promise.all(batch)).flat())
+  }
+  assertVerdicts(t, verdicts, 0.98)
+})

@@ -39,13 +39,19 @@ export async function judgePlan(seed: number, { faults }, run) {
 
 export function assertVerdicts(t, verdicts, confirmedShareMin: number): void {
   const isWrong = ({ holds, namesHarmlessFault, deniesFault }) => !holds || namesHarmlessFault || deniesFault
-  for (const { report } of verdicts.filter(isWrong)) t.comment(report)
+  const wrong = verdicts.filter(isWrong).map(({ report }) => report)
   const kinds = verdicts.map(({ change }) => change.split(/[/ ]/)[0])
   for (const kind of new Set(kinds)) t.comment(`${kind}: ${kinds.filter(other => other === kind).length} answers`)
   const confirmed = verdicts.filter(({ holds }) => holds).length
-  t.ok(confirmed >= confirmedShareMin * verdicts.length, `${confirmed} of ${verdicts.length} answers are confirmed`)
-  t.equal(verdicts.filter(verdict => verdict.namesHarmlessFault).length, 0, 'no answer names a harmless fault')
-  t.equal(verdicts.filter(verdict => verdict.deniesFault).length, 0, 'no answer says that no fault explains it')
+  t.ok(confirmed >= confirmedShareMin * verdicts.length, `${confirmed} of ${verdicts.length} answers are confirmed`, {
+    wrong
+  })
+  t.equal(verdicts.filter(verdict => verdict.namesHarmlessFault).length, 0, 'no answer names a harmless fault', {
+    wrong
+  })
+  t.equal(verdicts.filter(verdict => verdict.deniesFault).length, 0, 'no answer says that no fault explains it', {
+    wrong
+  })
 }
 
 /** At the end of a run, a question about a target means its last change. */

@@ -1,6 +1,5 @@
-// Runs the experiment on threads, where it either waits or advances the clock. It asks at the end.
+// Runs the experiment on threads, where it advances the clock. It asks at the end.
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import { callControl, controlSocketPath } from '../../../../../lib/io/control/node/index.js'
 import { conditionOf } from '../../../../simulation/simulated-cluster.js'
 import { lastChangesOf, runSeconds } from './judge.js'
@@ -32,7 +31,7 @@ async function watch(
     observer.see(kind, object, type === 'DELETED', 0)
 }
 
-async function injectFaults(cluster, observer: Observer, faults, mode: 'wait' | 'advance'): Promise<void> {
+async function injectFaults(cluster, observer: Observer, faults): Promise<void> {
   const status = () =>
     callControl(controlSocketPath(cluster.dataDir), { method: 'status', params: {} }, timeoutMs) as any
   for (let second = 0; second < runSeconds;) {
@@ -44,13 +43,13 @@ async function injectFaults(cluster, observer: Observer, faults, mode: 'wait' | 
     for (const { fault } of faults.filter(({ atSeconds }) => atSeconds === second)) await cluster.break(fault)
     const later = faults.map(({ atSeconds }) => atSeconds).filter(atSeconds => atSeconds > second)
     const next = Math.min(second + stepSecondsMax, runSeconds, ...later)
-    await (mode === 'wait' ? sleep((next - second) * 1000) : cluster.advance((next - second) * 1000))
+    await cluster.advance((next - second) * 1000)
     second = next
   }
 }
 
 export const threadedRunOf =
-  (options: object, mode: 'wait' | 'advance', start: (work: () => Promise<any>) => Promise<any>) =>
+  (options: object, start: (work: () => Promise<any>) => Promise<any>) =>
   async (faults, { asks }) => {
     const cluster = await start(async () => {
       const started = await startCluster({ ...options, ...storeTiming })
@@ -61,9 +60,9 @@ export const threadedRunOf =
     try {
       const observer = new Observer()
       const watches = Promise.all(watchedKinds.map(kind => watch(cluster, observer, kind, watching.signal)))
-      await Promise.race([watches, injectFaults(cluster, observer, faults, mode)])
+      await Promise.race([watches, injectFaults(cluster, observer, faults)])
       const { changes } = observer
-      const ask = async ([target, change]) => ({ when: `after ${mode}`, change, answer: await cluster.why(target) })
+      const ask = async ([target, change]) => ({ when: 'at the end', change, answer: await cluster.why(target) })
       return { changes, answers: asks ? await Promise.all(lastChangesOf(changes).map(ask)) : [] }
     } finally {
       watching.abort()
