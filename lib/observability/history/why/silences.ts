@@ -42,18 +42,21 @@ export function findSilence(source: CauseSource, cause: SilenceCause, effect: Re
   const lasting = faultsOf(stopping.filter(span => coverageOf(span, period) >= lastingCoverage))
   const found = lasting.concat(reportsOfSender(source, cause, period))
   const setbacks = clockSetbacks(history, cause, effect)
+  const hasUncountedRenewal = period.fromMs > effect.clusterMs - forMs
   if (found.length > 0) {
     // The sender's clock may have used up a part of the silence before anything stopped the sender.
-    const hasUncountedRenewal = period.fromMs > effect.clusterMs - forMs
     const stoppedMs = Math.min(...found.map(({ record }) => record.clusterMs))
     const slowClocks = spans.filter(span => delaysTimers(span, address) && lastsBefore(span, stoppedMs, period))
     return faultsOf(hasUncountedRenewal ? [...setbacks, ...slowClocks] : slowClocks).concat(found)
   }
   if (setbacks.length > 0) return faultsOf(setbacks)
+  const observer = actorOfRecord(effect)
+  // After a pause, an observer's cache may already hold a renewal that it has not counted.
+  const pauses = hasUncountedRenewal ? pausesOf(history, observer, periodBefore(effect, forMs)) : []
+  if (pauses.length > 0) return faultsOf(pauses)
   const wasRenewed = lease !== undefined && hasLaterRenewal(history, lease, effect)
   // The first brief stop ended the incarnation that led. Later ones struck its successors.
   if (!wasRenewed && stopping.length > 0) return faultsOf(stopping.slice(0, 1))
-  const observer = actorOfRecord(effect)
   const relays = wasRenewed ? addressesOf(source, 'apiserver') : []
   const senders = lease === undefined ? [address] : relays
   const isOnPath = (span: FaultSpan): boolean =>
@@ -72,6 +75,9 @@ export function findSilence(source: CauseSource, cause: SilenceCause, effect: Re
   const gap = describeGap(source, effect, `why ${describeActor(observer)} did not count that`)
   return `${sender} did renew its Lease. ${gap}`
 }
+
+const pausesOf = (history: History, address: string, period: Period): FaultSpan[] =>
+  history.faults.during(period).filter(span => span.effect === 'paused' && stops(span, address))
 
 const lastsBefore = (span: FaultSpan, toMs: number, period: Period): boolean =>
   coverageOf({ ...span, toMs: Math.min(span.toMs, toMs) }, period) >= lastingCoverage

@@ -162,6 +162,16 @@ t.test('a missed heartbeat also leads to a clock that used up the first part of 
   t.strictSame(faultsOf(100, slow, killAt(105)), ['b'], 'the kubelet died before its renewal was due')
 })
 
+t.test('a missed heartbeat leads to the pause of its observer, whose cache may have caught up', async t => {
+  const [created, lastRenewal, marked] = unreachable
+  const pause = fault('a', 101, 148, 'paused', 'control-0/controller-manager')
+  const faultsOf = renewalSeconds =>
+    ask([created, { ...lastRenewal, clusterMs: renewalSeconds * 1000 }, marked, pause], node).faults
+  t.strictSame(faultsOf(140), ['a'], 'the Lease was renewed during the pause')
+  t.strictSame(faultsOf(149), ['a'], 'the Lease was renewed just after it')
+  t.strictSame(faultsOf(100), [], 'the observer missed no renewal')
+})
+
 t.test('faults are ruled out only if there has been none', async t => {
   t.match(ask(unreachable, node).steps[0]?.gap, /^No recorded fault explains why/)
   t.match(
