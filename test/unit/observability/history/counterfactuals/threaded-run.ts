@@ -12,6 +12,7 @@ const timeoutMs = 120_000
 /** With the default, a busy machine causes elections that no fault explains. */
 const storeTiming = { electionTimeoutMs: 2_500, heartbeatIntervalMs: 250 }
 const stepSecondsMax = 10
+const untilHealedMs = 3_600_000
 
 async function createWorkloads({ client }): Promise<void> {
   await client.apply(workloads)
@@ -31,20 +32,35 @@ async function watch(
     observer.see(kind, object, type === 'DELETED', 0)
 }
 
+/** A fault's `forMs` is real time, which an advance does not shorten. So the run itself ends each fault. */
+function actionsOf(cluster, faults) {
+  return faults.flatMap(({ atSeconds, fault }) => {
+    if (fault.forMs === undefined) return [{ atSeconds, act: () => cluster.break(fault) }]
+    return [
+      { atSeconds, act: () => cluster.break({ ...fault, forMs: untilHealedMs }) },
+      { atSeconds: atSeconds + fault.forMs / 1000, act: () => cluster.break({ action: 'heal', targets: [fault.id] }) }
+    ]
+  })
+}
+
 async function injectFaults(cluster, observer: Observer, faults): Promise<void> {
   const status = () =>
     callControl(controlSocketPath(cluster.dataDir), { method: 'status', params: {} }, timeoutMs) as any
+  const clusterMs = async () => Date.parse((await status()).clusterTime)
+  const actions = actionsOf(cluster, faults)
+  const startMs = await clusterMs()
   for (let second = 0; second < runSeconds;) {
     const { actors } = await status()
     const leaders = actors.filter(
       ({ actor, role, state }) => actor === 'store' && role === 'leader' && state === 'running'
     )
     observer.seeStoreLeader(leaders.length === 1 ? leaders[0].address : undefined, 0)
-    for (const { fault } of faults.filter(({ atSeconds }) => atSeconds === second)) await cluster.break(fault)
-    const later = faults.map(({ atSeconds }) => atSeconds).filter(atSeconds => atSeconds > second)
-    const next = Math.min(second + stepSecondsMax, runSeconds, ...later)
-    await cluster.advance((next - second) * 1000)
-    second = next
+    for (const { act } of actions.filter(({ atSeconds }) => atSeconds === second)) await act()
+    const later = actions.map(({ atSeconds }) => atSeconds).filter(atSeconds => atSeconds > second)
+    second = Math.min(second + stepSecondsMax, runSeconds, ...later)
+    // Real time has passed meanwhile, and more of it on a busy machine.
+    const remainingMs = startMs + second * 1000 - (await clusterMs())
+    if (remainingMs > 0) await cluster.advance(remainingMs)
   }
 }
 
