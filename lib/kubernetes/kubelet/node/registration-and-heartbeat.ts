@@ -303,8 +303,11 @@ export class NodeAgent {
   /** This keeps upstream's period for a simulated node, and lets a test skip the wait. */
   *#checkAtNextPeriod(): Flow<void> {
     const periodMs = this.#options.leaseRenewMs
+    const resumedAtMs = this.#resumedAtMs
     yield* delay(periodMs - (Math.max(0, this.#ctx.clusterMs - this.#checkedAtMs) % periodMs))
-    yield* this.#checkCachedNode()
+    // On threads, the change arrives before the late timer that shows a pause. The period then begins anew.
+    if (this.#resumedAtMs !== resumedAtMs) yield* this.#checkAtNextPeriod()
+    else yield* this.#checkCachedNode()
   }
 
   *#checkCachedNode(): Flow<void> {
