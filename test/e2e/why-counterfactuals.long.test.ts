@@ -1,33 +1,44 @@
-// Clusters on threads confirm the causes that `kabuki why` names, while the test advances the clock.
+// Checks the causes that `kabuki why` names on threads.
+//
+// Two runs on threads differ in their races, and not only in their faults. So the simulator repeats the run with fewer
+// faults, and an answer is judged if its change also happens there.
 
 import t from 'tap'
 import { skipUnlessLong } from '../support/long.js'
 import { assertVerdicts, judgePlan } from '../unit/observability/history/counterfactuals/judge.js'
 import { planFaults } from '../unit/observability/history/counterfactuals/plan.js'
-import { threadedRunOf } from '../unit/observability/history/counterfactuals/threaded-run.js'
+import { simulatedRunOf } from '../unit/observability/history/counterfactuals/simulated-run.js'
+import { answersOnThreads } from '../unit/observability/history/counterfactuals/threaded-run.js'
 import { createPool } from './pool.js'
 
+const { FIRST_SEED = '5001' } = process.env
 const timeout = 3_000_000
-const firstSeed = 5_001
+const seedCount = 12
 const answersMin = 50
-const seedsAtOnce = 6
-const withCluster = createPool(10)
-/** Starting a cluster takes seconds of CPU time, which the running clusters must not feel. */
-const withStart = createPool(1)
+/** If another fault has the same effect this much later, that is another change. */
+const laterChangeMs = 60_000
+const withCluster = createPool(2)
 
 t.setTimeout(timeout)
 
-function judgeSeed(seed: number) {
-  const plan = planFaults(seed, 'threads')
-  const run = threadedRunOf(plan.options, withStart)
-  return judgePlan(seed, plan, (faults, options) => withCluster(() => run(faults, options)))
+async function judge(seed: number, plan, answers) {
+  const simulate = simulatedRunOf(seed, plan.options)
+  const whole = await simulate(plan.faults, { asks: false })
+  const isSame = ([change, { timeMs }]) => timeMs < whole.changes.get(change)?.timeMs + laterChangeMs
+  return judgePlan(seed, plan, async (faults, { asks }) => {
+    if (asks) return whole && { ...whole, answers: answers.filter(({ change }) => whole.changes.has(change)) }
+    const repeated = await simulate(faults, { asks })
+    return repeated && { changes: new Map([...repeated.changes].filter(isSame)) }
+  })
 }
 
 t.test('a change needs the faults that its answer names', { skip: skipUnlessLong, timeout }, async t => {
+  const seeds = Array.from({ length: seedCount }, (_, index) => Number(FIRST_SEED) + index)
+  const plans = seeds.map(seed => planFaults(seed, 'threads'))
+  // The simulator blocks this process, so it runs after the clusters on threads.
+  const answers = await Promise.all(plans.map(plan => withCluster(() => answersOnThreads(plan))))
   const verdicts = []
-  for (let seed = firstSeed; verdicts.length < answersMin; seed += seedsAtOnce) {
-    const batch = Array.from({ length: seedsAtOnce }, (_, index) => judgeSeed(seed + index))
-    verdicts.push(...(await Promise.all(batch)).flat())
-  }
+  for (const [at, seed] of seeds.entries()) verdicts.push(...(await judge(seed, plans[at], answers[at])))
+  t.ok(verdicts.length >= answersMin, `${verdicts.length} of ${answers.flat().length} answers can be judged`)
   assertVerdicts(t, verdicts, 0.98)
 })

@@ -64,24 +64,18 @@ async function injectFaults(cluster, observer: Observer, faults): Promise<void> 
   }
 }
 
-export const threadedRunOf =
-  (options: object, start: (work: () => Promise<any>) => Promise<any>) =>
-  async (faults, { asks }) => {
-    const cluster = await start(async () => {
-      const started = await startCluster({ ...options, ...storeTiming })
-      await createWorkloads(started)
-      return started
-    })
-    const watching = new AbortController()
-    try {
-      const observer = new Observer()
-      const watches = Promise.all(watchedKinds.map(kind => watch(cluster, observer, kind, watching.signal)))
-      await Promise.race([watches, injectFaults(cluster, observer, faults)])
-      const { changes } = observer
-      const ask = async ([target, change]) => ({ when: 'at the end', change, answer: await cluster.why(target) })
-      return { changes, answers: asks ? await Promise.all(lastChangesOf(changes).map(ask)) : [] }
-    } finally {
-      watching.abort()
-      await cluster.stop()
-    }
+export async function answersOnThreads({ options, faults }) {
+  const cluster = await startCluster({ ...options, ...storeTiming })
+  const watching = new AbortController()
+  try {
+    await createWorkloads(cluster)
+    const observer = new Observer()
+    const watches = Promise.all(watchedKinds.map(kind => watch(cluster, observer, kind, watching.signal)))
+    await Promise.race([watches, injectFaults(cluster, observer, faults)])
+    const ask = async ([target, change]) => ({ when: 'at the end', change, answer: await cluster.why(target) })
+    return await Promise.all(lastChangesOf(observer.changes).map(ask))
+  } finally {
+    watching.abort()
+    await cluster.stop()
   }
+}
