@@ -9,6 +9,7 @@ import { camelCase, catalogue } from '../../lib/faults/index.js'
 import { versionVariable } from '../../lib/kubernetes/feature-gates/index.js'
 import { defaultClusterConfig } from '../../lib/kubernetes/topology/index.js'
 import { RunningCluster } from '../../lib/testing/start-cluster.js'
+import { testdir } from '../support/testdir.js'
 import { effectsTable } from '../unit/faults/effects/record-and-tabulate-outcomes.js'
 import { commandsPage } from './generate-command-reference.js'
 import { experimentSchema } from './generate-experiment-schema.js'
@@ -102,7 +103,7 @@ t.test('docs/reference/start-cluster.md has every member of the cluster and of i
     clusters: [{ cluster: { server: 'https://127.0.0.1:1', 'certificate-authority-data': '' } }],
     users: [{ user }]
   }
-  const cluster = new RunningCluster({ kubeconfig: join(t.testdir({ config: JSON.stringify(config) }), 'config') })
+  const cluster = new RunningCluster({ kubeconfig: join(testdir(t, { config: JSON.stringify(config) }), 'config') })
   const methodsOf = (object: object) =>
     Object.getOwnPropertyNames(Object.getPrototypeOf(object)).filter(name => name !== 'constructor')
   const fields = Object.keys(cluster).flatMap(name =>

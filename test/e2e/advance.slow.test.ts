@@ -8,6 +8,7 @@ import { json } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
+import { testdir } from '../support/testdir.js'
 import { command, runNode } from './cli-cluster-harness.js'
 
 const minuteMs = 60_000
@@ -43,7 +44,7 @@ t.test('components experience an advance', { timeout }, async t => {
     kind: 'KubeSchedulerConfiguration',
     leaderElection
   }
-  const folder = t.testdir({ 'scheduler.json': JSON.stringify(configuration) })
+  const folder = testdir(t, { 'scheduler.json': JSON.stringify(configuration) })
   const cluster = await startCluster({
     nodes: 2,
     stores: 3,

@@ -9,12 +9,13 @@ import { readKubeconfig } from '../../lib/hosts/threads/pki/kubeconfig.js'
 import { controlSocketPath } from '../../lib/io/control/node/index.js'
 import { assertMode } from '../support/host.js'
 import { skipUnlessFileModes, skipUnlessLinux } from '../support/prerequisites.js'
+import { testdir } from '../support/testdir.js'
 import { badRequests, configMapJson, configMaps, deployments, existingConfigMap, json } from './bad-requests.js'
 import { TestCluster, until } from './cli-cluster-harness.js'
 import { connectHttp2, type RawRequest, type RawResponse, requestOverHttp1, requestOverHttp2 } from './raw-requests.js'
 
 t.test('a cluster withstands bad input', { timeout: 600_000 }, async t => {
-  const dataDir = t.testdir()
+  const dataDir = testdir(t)
   const cluster = await TestCluster.up({ dataDir })
   let running = cluster
   t.teardown(() => running.end('SIGKILL'))
@@ -107,7 +108,7 @@ t.test('a cluster withstands bad input', { timeout: 600_000 }, async t => {
     'a client without a certificate can read only health and version, and a certificate from another CA gets 401',
     async t => {
       const { server, ca } = admin
-      const otherPki = await ensurePki({ directory: t.testdir(), nowMs: Date.now() })
+      const otherPki = await ensurePki({ directory: testdir(t), nowMs: Date.now() })
       const untrustedClients = [
         { credentials: { server, ca }, status: 403, reason: 'Forbidden', health: 200 },
         {

@@ -2,6 +2,7 @@
 
 import t from 'tap'
 import { skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import { deployment, listOf, service } from '../unit/tools/chaos/scenarios/manifests.js'
 import { command, runUndisturbed } from './cli-cluster-harness.js'
 
@@ -27,7 +28,7 @@ const ingress = {
 }
 
 async function run(t, text, ...flags) {
-  const directory = t.testdir({ 'x.json': text })
+  const directory = testdir(t, { 'x.json': text })
   const args = [command, 'chaos', 'run', `${directory}/x.json`, '--out', directory, '-o', 'json', ...flags]
   return JSON.parse((await runUndisturbed(args)).stdout)
 }

@@ -10,6 +10,7 @@ import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { startCluster } from '../../lib/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
 import { skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import { command, runNode, until } from './cli-cluster-harness.js'
 
 const options = { skip: skipUnlessLong }
@@ -21,7 +22,7 @@ t.test(
   "an experiment's `run` commands reach the cluster, and its JUnit report and trace are written",
   options,
   async t => {
-    const directory = t.testdir({
+    const directory = testdir(t, {
       'x.yaml': `cluster: { nodes: 1, stores: 1 }
 steps:
   - run: kubectl create configmap made --from-file=x.yaml
@@ -52,7 +53,7 @@ t.test(
   'the cluster uses the options in the experiment file, and host access requires --allow-host-access',
   options,
   async t => {
-    const directory = t.testdir({
+    const directory = testdir(t, {
       'app.mjs': 'export default () => 0',
       'x.yaml': `cluster: { nodes: 1, stores: 1, images: [{ name: app, url: app.mjs }] }
 manifests: [{ apiVersion: v1, kind: Pod, metadata: { name: app }, spec: { restartPolicy: Never, containers: [{ name: app, image: app }] } }]
@@ -68,7 +69,7 @@ steps: [{ wait: { get: pod/app, where: { status.phase: Succeeded } } }]`
 t.test('an interrupted experiment heals its own faults and leaves other faults active', options, async t => {
   const cluster = await startCluster({ nodes: 2 })
   t.teardown(() => cluster.stop())
-  const directory = t.testdir({
+  const directory = testdir(t, {
     'x.yaml': `steps:
   - drain: worker-1
   - fault: { action: cut, targets: [worker-1] }

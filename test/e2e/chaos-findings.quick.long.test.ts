@@ -10,6 +10,7 @@ import { Client } from '../../lib/testing/client.js'
 import { command, until } from '../e2e/cli-cluster-harness.js'
 import { assertMode, listRecursively } from '../support/host.js'
 import { skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import { inputFiles, inputs } from '../unit/tools/manifests/inputs.js'
 import { toolsPath } from '../unit/tools/manifests/tools.js'
 
@@ -50,7 +51,7 @@ t.test(
   'with --container-output a failure leaves the logs of a deleted pod, and --keep leaves the cluster',
   { timeout: 600_000 },
   async t => {
-    const folder = t.testdir({ 'run.yaml': experiment })
+    const folder = testdir(t, { 'run.yaml': experiment })
     const { stdout, stderr } = kabuki(
       folder,
       ['chaos', 'run', 'run.yaml', '--keep', '--container-output', '-o', 'json'],
@@ -101,7 +102,7 @@ t.test("a chart's finding can be repeated and accepted, and a new one still fail
     'values.yaml': 'names: [web]',
     templates: { 'all.yaml': template }
   }
-  const folder = t.testdir({ chart, 'more.yaml': 'names: [web, api]' })
+  const folder = testdir(t, { chart, 'more.yaml': 'names: [web, api]' })
   const args = 'chaos run chart -n shop --scenarios pod-dies'.split(' ')
   const first = kabuki(folder, [...args, '--write-accept', 'known', '--verbose'])
   t.match(first, {
@@ -117,7 +118,7 @@ t.test("a chart's finding can be repeated and accepted, and a new one still fail
 })
 
 t.test('the commands print the errors of the table of inputs, and give no verdict', longTest, async t => {
-  const folder = t.testdir(inputFiles())
+  const folder = testdir(t, inputFiles())
   for (const [name, { error, hasTools }] of Object.entries(inputs).filter(([, input]) => input.error))
     for (const args of [
       ['chaos', 'run', name],

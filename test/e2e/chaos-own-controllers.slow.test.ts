@@ -3,6 +3,7 @@
 import * as path from 'node:path'
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
+import { testdir } from '../support/testdir.js'
 import { command, runNode, statusOf } from './cli-cluster-harness.js'
 
 const controller = path.resolve('examples/actors/budgets.ts')
@@ -21,7 +22,7 @@ t.test('an experiment removes the controller that it added, and leaves one that 
   t.setTimeout(120_000)
   const cluster = await startCluster({ nodes: 1 })
   t.teardown(() => cluster.stop())
-  const file = path.join(t.testdir({ 'x.json': JSON.stringify(experiment) }), 'x.json')
+  const file = path.join(testdir(t, { 'x.json': JSON.stringify(experiment) }), 'x.json')
   const kabuki = (...args: string[]) => runNode([command, ...args, '--data-dir', cluster.dataDir, '-o', 'json'])
   const run = async () => JSON.parse((await kabuki('chaos', 'run', file, '--out', path.dirname(file))).stdout)
   const hasController = async () => (await statusOf(cluster)).machines.some(({ name }) => name === 'controller-budgets')

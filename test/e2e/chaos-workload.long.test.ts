@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import t from 'tap'
 import { skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import { command, runUndisturbed, TestCluster } from './cli-cluster-harness.js'
 
 const options = { skip: skipUnlessLong, timeout: 300_000 }
@@ -49,7 +50,7 @@ t.test(
   options,
   async t => {
     const cluster = await startWithDatabase(t, '--nodes', '3')
-    const directory = t.testdir({
+    const directory = testdir(t, {
       'safe.yaml': `${withOwnDatabase}steps:
   - wait: { writes: 10 }
   - drain: worker-2
@@ -89,7 +90,7 @@ steps:
 
 t.test('the writes that a stand-in loses are not a finding', options, async t => {
   const steps = `[{ wait: { writes: 10 } }, { fault: { action: kill, targets: [pod/db-0] } }, { wait: { writes: 10 } }]`
-  const directory = t.testdir({ 'x.yaml': `${base}cluster: { nodes: 1, stores: 1 }\nsteps: ${steps}` })
+  const directory = testdir(t, { 'x.yaml': `${base}cluster: { nodes: 1, stores: 1 }\nsteps: ${steps}` })
   const run = (...args) => runUndisturbed([command, 'chaos', 'run', ...args, '--out', directory])
   const { code, stdout } = await run(`${directory}/x.yaml`, '-o', 'json')
   t.equal(code, 2)
@@ -105,7 +106,7 @@ t.test('the writes that a stand-in loses are not a finding', options, async t =>
 })
 
 t.test('containers that run no commands give no verdict', options, async t => {
-  const directory = t.testdir({
+  const directory = testdir(t, {
     'x.yaml': `${base}  within: 1s\ncluster: { runtime: simulated, nodes: 1, stores: 1 }\nsteps: [{ wait: 5s }]`
   })
   const run = (...flags) => runUndisturbed([command, 'chaos', 'run', `${directory}/x.yaml`, ...flags])
@@ -117,7 +118,7 @@ t.test(
   'only the clients of an isolated node keep its Services, even after it has lost their endpoints',
   options,
   async t => {
-    const directory = t.testdir({
+    const directory = testdir(t, {
       'x.yaml': `${base.replace('spec: { selector', 'spec: { clusterIP: None, selector')}
 cluster: { nodes: 2, stores: 1, nodeGrace: 4s }
 probes: [{ call: pod/db-0, command: redis-cli -h db ping, longestOutage: { atLeast: 4s } }]
@@ -167,7 +168,7 @@ done`
     ] as const
     const fileOf = mistake =>
       `${withOwnDatabase.replace(/ {2}env: .*\n.*\n.*\n/, '')}  files: [client.sh]\n  client: sh client.sh\n  env: ${JSON.stringify({ MISTAKE: mistake })}\nsteps: [{ wait: { writes: 60 } }]`
-    const directory = t.testdir({
+    const directory = testdir(t, {
       'client.sh': client,
       ...Object.fromEntries(mistakes.map(([mistake], index) => [`${index}.yaml`, fileOf(mistake)]))
     })

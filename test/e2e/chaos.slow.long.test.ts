@@ -9,6 +9,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import { command, runNode, TestCluster, until } from './cli-cluster-harness.js'
 
 const seconds = Number(process.env.KABUKI_CHAOS_SECONDS ?? 60)
@@ -43,7 +44,7 @@ t.test('`kabuki chaos run` finds no violation when each controller has its own t
 async function survivesChaos(t: Test, flags: readonly string[]): Promise<void> {
   const replicaFlags = ['--apiservers', '2', '--controller-managers', '2', '--schedulers', '2']
   const cluster = await TestCluster.up({
-    dataDir: t.testdir(),
+    dataDir: testdir(t),
     args: ['--node-grace', '5s', ...replicaFlags, ...flags]
   })
   t.teardown(() => cluster.end('SIGKILL'))
@@ -86,7 +87,7 @@ t.test(
   'a run without a verdict names the failed check and saves the debug files',
   { timeout: timeoutMs, skip: skipUnlessLong },
   async t => {
-    const folder = t.testdir({
+    const folder = testdir(t, {
       'stall.cjs': 'setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1200), 3000).unref()'
     })
     const cluster = await TestCluster.up({ args: ['--nodes', '1', '--stores', '1'] })
@@ -142,7 +143,7 @@ t.test(
   'an interrupted chaos run heals its faults and deletes its namespace',
   { timeout: 120_000, skip: skipUnlessLong },
   async t => {
-    const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--zones', 'a,b', '--node-grace', '3s'] })
+    const cluster = await TestCluster.up({ dataDir: testdir(t), args: ['--zones', 'a,b', '--node-grace', '3s'] })
     t.teardown(() => cluster.end('SIGKILL'))
     t.match(
       await cluster.kabukiOk('chaos', 'slow', 'worker-1', '--by', '20ms'),

@@ -19,6 +19,7 @@ import {
   stepsOf
 } from '../mutation/operators/operators.js'
 import { skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 
 const long = { skip: skipUnlessLong, timeout: 600_000 }
 const withGo = { ...long, skip: skipUnlessLong || skipReasonFor('go') }
@@ -98,7 +99,7 @@ async function followsTheClock(t: Test, command: string[], options: { readonly c
 }
 
 t.test("a Go program follows the cluster's clock, and uses real time without a cluster", withGo, async t => {
-  const program = join(t.testdir(), 'timers')
+  const program = join(testdir(t), 'timers')
   execFileSync('go', ['build', '-buildvcs=false', kabuki('clock', 'go-flag'), '-o', program, '.'], {
     cwd: 'test/e2e/clock'
   })
@@ -112,7 +113,7 @@ t.test(
   'the timeout of a Go test stays in real time, and a sleep in a synctest bubble does not move the clock',
   withGo,
   async t => {
-    const program = join(t.testdir(), 'stuck')
+    const program = join(testdir(t), 'stuck')
     execFileSync('go', ['test', '-c', kabuki('clock', 'go-flag'), '-o', program, '.'], { cwd: 'test/e2e/clock' })
     const test = await (await clusterFor(t)).run([program, '-test.timeout=30s'])
     t.match((await waitForLog(test, 'timed out')).slice(0, 2), ['woke 24 true', 'panic: test timed out after 30s'])

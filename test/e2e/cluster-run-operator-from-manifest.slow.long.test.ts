@@ -12,11 +12,12 @@ import { Client, type Program, startCluster } from '../../lib/testing/index.js'
 import { canIsolate } from '../../lib/testing/run/linux-namespaces.js'
 import { isAlive } from '../support/host.js'
 import { skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import { reservePorts } from './host-ports.js'
 
 const longTest = { skip: skipUnlessLong, timeout: 300_000 }
 const version = 'served: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}'
-const folder = t.testdir({
+const folder = testdir(t, {
   'install.yaml': `
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

@@ -11,6 +11,7 @@ import type { ActorLine, ClusterStatus } from '../../lib/kubernetes/health/index
 import { isAlive, tempFolderEnv } from '../support/host.js'
 import { isLong, skipUnlessLong } from '../support/long.js'
 import { skipUnlessLinux } from '../support/prerequisites.js'
+import { testdir } from '../support/testdir.js'
 import {
   command,
   hostPortOf,
@@ -80,7 +81,7 @@ t.test('invalid usage fails with an explanation and advice', async t => {
     [['clock', 'advance', 'soon', '--data-dir', nowhere], /a duration such as/],
     [['kubectl', '--data-dir', nowhere, 'get', 'nodes'], /nowhere[\\/]kubeconfig does not exist: `kabuki up/]
   ]
-  const brokenDataDir = t.testdir({ kubeconfig: {} })
+  const brokenDataDir = testdir(t, { kubeconfig: {} })
   mistakes.push([['up', '--data-dir', brokenDataDir, '--port', String(portStart)], /kubeconfig is a directory/])
   const results = await Promise.all(mistakes.map(([args]) => kabuki(...args)))
   for (const [at, [args, expectedError]] of mistakes.entries()) {
@@ -109,7 +110,7 @@ async function clockLeadOf(cluster: TestCluster): Promise<{ readonly leastMs: nu
 }
 
 t.test('the kabuki commands work on two clusters that run side by side', { timeout: 600_000 }, async t => {
-  const dataDir = t.testdir({
+  const dataDir = testdir(t, {
     'hello.mjs': `export default async ({ args, env, pod, http, log, signal }) => {
       await http(8080, request => {
         const { pathname, searchParams } = new URL(request.url)
@@ -468,7 +469,7 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
 })
 
 t.test('kabuki demo and --ephemeral leave no files behind', { timeout: 600_000 }, async t => {
-  const directory = t.testdir({ demo: {}, ephemeral: {} })
+  const directory = testdir(t, { demo: {}, ephemeral: {} })
   const demo = runNode([command, 'demo'], tempFolderEnv(path.join(directory, 'demo')))
   const temporary = path.join(directory, 'ephemeral')
   const cluster = await TestCluster.up({ args: ['--ephemeral'], env: tempFolderEnv(temporary) })
@@ -488,7 +489,7 @@ t.test(
   'a pod can serve port 80 when the cluster runs as a non-root user',
   { skip: skipUnlessLong || skip, timeout: 600_000 },
   async t => {
-    const dataDir = path.join(t.testdir(), 'data')
+    const dataDir = path.join(testdir(t), 'data')
     mkdirSync(dataDir, { mode: 0o700 })
     const root = process.getuid?.() === 0
     if (root) chownSync(dataDir, nobody, nobody)

@@ -7,6 +7,7 @@ import { gunzipSync } from 'node:zlib'
 import t from 'tap'
 import { TraceReader, type TraceRecord } from '../../lib/runtime/trace/index.js'
 import { StreamReader } from '../../lib/tools/dashboard/stream/index.js'
+import { testdir } from '../support/testdir.js'
 import { openChromium, unlessChromium } from '../unit/tools/dashboard/browser.js'
 import { storeLeaderOf, TestCluster, until } from './cli-cluster-harness.js'
 import { testDashboardActions } from './dashboard-actions.js'
@@ -210,7 +211,7 @@ t.test('a client that does not read the event stream does not block other client
 })
 
 t.test('`trace save` writes the recorded history as a plain or gzipped trace', async t => {
-  const directory = t.testdir()
+  const directory = testdir(t)
   await cluster.kabukiOk('trace', 'save', `${directory}/plain.trace`)
   await cluster.kabukiOk('trace', 'save', `${directory}/small.trace.gz`, '--for', '200ms')
   for (const text of [

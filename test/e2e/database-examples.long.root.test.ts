@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import t from 'tap'
 import { skipUnlessLong } from '../support/long.js'
 import { fuseSkipReason } from '../support/root.js'
+import { testdir } from '../support/testdir.js'
 import { command, runUndisturbed } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
 import { operatorManifests, operatorWorkload } from './redis-failover-operator.js'
@@ -54,7 +55,7 @@ t.test(
       'the scenarios hit the primary that an operator has created, until it has failed over',
       { timeout: scenariosMsMax },
       async t => {
-        const directory = t.testdir({
+        const directory = testdir(t, {
           'app.json': JSON.stringify(operatorManifests),
           'workload.json': JSON.stringify(operatorWorkload)
         })

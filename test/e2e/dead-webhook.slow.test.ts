@@ -3,6 +3,7 @@
 import { createServer } from 'node:net'
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
+import { testdir } from '../support/testdir.js'
 import { TestCluster } from './cli-cluster-harness.js'
 
 const pod = {
@@ -36,7 +37,7 @@ t.test(
     const silent = createServer(socket => socket.on('error', () => undefined).unref())
     await new Promise<void>(resolve => silent.listen(0, '127.0.0.1', resolve))
     silent.unref()
-    const dataDir = `${t.testdir()}/data`
+    const dataDir = `${testdir(t)}/data`
     const first = await startCluster({ nodes: 1, stores: 1, dataDir })
     t.teardown(() => first.stop())
     await first.client.create(webhookOnEverything({ url: `https://127.0.0.1:${silent.address().port}/` }))

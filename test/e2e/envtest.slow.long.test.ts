@@ -15,6 +15,7 @@ import { makeAuthority, makeLeaf } from '../../lib/io/crypto/node/x509/index.js'
 import { Server } from '../compare/api-server-client.js'
 import { skipUnlessLong } from '../support/long.js'
 import { skipUnlessUnixShell } from '../support/prerequisites.js'
+import { testdir } from '../support/testdir.js'
 import { command, kubectlEnv, until } from './cli-cluster-harness.js'
 import { reservePorts } from './host-ports.js'
 import { writeSelfSigned } from './self-signed-certificate.js'
@@ -72,7 +73,7 @@ t.test(
   'the etcd and kube-apiserver binaries work with the flags that controller-runtime passes',
   { skip: skipUnlessUnixShell },
   async t => {
-    const directory = t.testdir({ certs: {}, etcd: {} })
+    const directory = testdir(t, { certs: {}, etcd: {} })
     const file = (name: string): string => path.join(directory, 'certs', name)
     const authority = makeAuthority(validity)
     const issueCertificate = async (name: string, organizations: string[], hosts: string[] = []): Promise<void> => {
@@ -164,7 +165,7 @@ t.test(
   "with fabric8's flags, the binaries accept a self-signed client certificate and leave no process after SIGKILL",
   { skip: skipUnlessUnixShell },
   async t => {
-    const directory = t.testdir({ certs: {}, etcd: {} })
+    const directory = testdir(t, { certs: {}, etcd: {} })
     const file = (name: string): string => path.join(directory, 'certs', name)
     for (const [name, hosts] of [
       ['client', []],
@@ -237,7 +238,7 @@ t.test(
   { skip: skipUnlessUnixShell },
   async t => {
     const plain = execFileSync(process.execPath, [command, 'envtest', '--plain'], { encoding: 'utf8' }).trim()
-    const directory = t.testdir({ etcd: {} })
+    const directory = testdir(t, { etcd: {} })
     const file = (name: string): string => path.join(directory, name)
     const authority = makeAuthority(validity)
     const leaf = makeLeaf(authority, { commonName: 'admin', organizations: ['system:masters'], hosts: [] }, validity)
@@ -315,7 +316,7 @@ t.test(
       await run('--logging-format=json', '--enable-admission-plugins=PodSecurity,AlwaysPullImages'),
       /: AlwaysPullImages is not supported/
     )
-    const archive = path.join(t.testdir(), 'envtest.tar.gz')
+    const archive = path.join(testdir(t), 'envtest.tar.gz')
     execFileSync(process.execPath, [command, 'envtest', '--tar', archive])
     t.ok(existsSync(archive))
     t.match(execFileSync('tar', ['tzf', archive], { encoding: 'utf8' }), /envtest\/kube-apiserver\n/)
@@ -328,7 +329,7 @@ t.test(
   'an unmodified controller-runtime operator passes its tests with assets sideloaded through setup-envtest',
   { skip: skipGoTest },
   async t => {
-    const folder = t.testdir()
+    const folder = testdir(t)
     execFileSync('go', ['install', setupEnvtest], { env: { ...env, GOBIN: folder } })
     const setup = (input: Buffer | undefined, ...args: string[]): string =>
       execFileSync(path.join(folder, 'setup-envtest'), [...args, '--bin-dir', folder], {

@@ -9,6 +9,7 @@ import { Etcd3 } from 'etcd3'
 import t, { type Test } from 'tap'
 import { canListen } from '../../lib/hosts/threads/free-port.js'
 import { skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import { command, type Output, portStart, runNode, storeLeaderOf, TestCluster, until } from './cli-cluster-harness.js'
 import { testCertificatesAndTokens, testUsersAndRoles } from './etcd-auth.js'
 import { Etcdctl, etcdctlSkipReason } from './etcdctl.js'
@@ -247,7 +248,7 @@ t.test('the etcd API works with real clients', { skip: skipReason ?? false, time
 
   t.test('a snapshot saved by etcdctl can be restored as a new cluster', { skip: skipUnlessLong }, async t => {
     const saved = await etcd.json('get', 'flag')
-    const dataDir = path.join(t.testdir({}), 'restored')
+    const dataDir = path.join(testdir(t, {}), 'restored')
     const restored = await runNode([
       command,
       'store',

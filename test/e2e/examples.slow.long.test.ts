@@ -7,6 +7,7 @@ import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
 import { isLong, skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import { command } from './cli-cluster-harness.js'
 
 const distDir = fileURLToPath(new URL('../../', import.meta.url))
@@ -53,7 +54,7 @@ t.test(
   'the Python example passes, connecting through the kubeconfig',
   { skip: skipUnlessAvailable('python3', '-m', 'venv', '--help') },
   async t => {
-    const folder = t.testdir()
+    const folder = testdir(t)
     assertSucceeds(t, 'python3', ['-m', 'venv', 'venv'], folder)
     assertSucceeds(t, 'venv/bin/pip', ['install', '--quiet', 'kubernetes', 'pytest'], folder)
     runWithCluster(t, folder, 'venv/bin/pytest', '-p', 'no:cacheprovider', path.join(examples, 'python'))
@@ -64,7 +65,7 @@ t.test(
   'the Java example passes, connecting through the kubeconfig',
   { skip: skipUnlessAvailable('mvn', '--version') },
   async t => {
-    const folder = t.testdir()
+    const folder = testdir(t)
     cpSync(path.join(examples, 'java'), path.join(folder, 'java'), { recursive: true })
     cpSync(path.join(examples, 'shop.yaml'), path.join(folder, 'shop.yaml'))
     runWithCluster(t, path.join(folder, 'java'), 'mvn', '-q', '-B', 'test')

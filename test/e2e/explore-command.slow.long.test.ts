@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
 import { skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import { command } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong
@@ -24,7 +25,7 @@ const quickFlags = ['--crds', 'crd.yaml', '--patience', '500ms', '--jobs', '2']
 const operator = ['--', 'node', 'operator.mjs']
 
 function createProject(t: Test, files: Record<string, string> = {}): string {
-  const folder = t.testdir({ node_modules: {}, ...files })
+  const folder = testdir(t, { node_modules: {}, ...files })
   symlinkSync(process.cwd(), join(folder, 'node_modules/kabuki'), 'junction')
   cpSync('examples/explore', folder, { recursive: true })
   return folder
@@ -61,7 +62,7 @@ t.test('the bundled command substitutes {port}, and prints the last output of an
 })
 
 t.test('an invalid command line exits with code 2, because code 1 means findings', async t => {
-  const folder = t.testdir({ 'old.xml': '<testsuites tests="9"/>' })
+  const folder = testdir(t, { 'old.xml': '<testsuites tests="9"/>' })
   t.equal((await explore(folder, 'steps', '--for', 'ever', '--', 'true')).code, 2)
   const { code, stdout, stderr } = await explore(folder, '--junit', 'old.xml', '-o', 'json', '--', 'true')
   t.strictSame([code, JSON.parse(stdout).result], [2, 'error'])

@@ -8,6 +8,7 @@ import { findExecutable } from '../../lib/runtime/platform/index.js'
 import { isGoBinary } from '../../lib/testing/explore/runner/coverage/go-sources.js'
 import { startCluster, terminate } from '../../lib/testing/index.js'
 import { skipUnlessSignals } from '../support/prerequisites.js'
+import { testdir } from '../support/testdir.js'
 import { goModule } from '../unit/testing/explore/go-coverage-fixture.js'
 import { until } from './cli-cluster-harness.js'
 
@@ -24,7 +25,7 @@ t.test(
   'the report names the functions that no run reached, and `go tool covdata` agrees',
   { skip, timeout },
   async t => {
-    const out = t.testdir(goModule)
+    const out = testdir(t, goModule)
     const go = (...args: string[]): string => execFileSync('go', args, { cwd: out, encoding: 'utf8' })
     go('build', '-buildvcs=false', '-cover', '-o', 'mill', '.')
     t.strictSame([join(out, 'mill'), process.execPath].map(isGoBinary), [true, false])

@@ -9,6 +9,7 @@ import { callControl, controlSocketPath } from '../../lib/io/control/node/index.
 import { sustainedLoadOptions } from '../../lib/runtime/threads/index.js'
 import { ClusterPool } from '../../lib/testing/explore/runner/cluster-pool.js'
 import { skipUnlessLinux } from '../support/prerequisites.js'
+import { testdir } from '../support/testdir.js'
 import { command as kabuki, until } from './cli-cluster-harness.js'
 
 const linuxTest = { timeout: 600_000, skip: skipUnlessLinux }
@@ -72,7 +73,7 @@ t.test(
   linuxTest,
   async t => {
     const folder = mkdtempSync(`${tmpdir()}/killed-`)
-    const args = [kabuki, 'explore', 'examples/explore/steps', '--crds', crds, '--no-cache', '--out', t.testdir()]
+    const args = [kabuki, 'explore', 'examples/explore/steps', '--crds', crds, '--no-cache', '--out', testdir(t)]
     const child = spawn(process.execPath, [...args, '--', ...command], {
       detached: true,
       stdio: 'ignore',

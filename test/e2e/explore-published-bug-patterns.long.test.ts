@@ -8,6 +8,7 @@ import { type ExploreOptions, type ExploreReport, explore } from '../../lib/test
 import { readYamlFile } from '../../lib/tools/manifests/node/index.js'
 import { commandOf, crds, type PlantedOperator } from '../mutation/operators/operators.js'
 import { skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 
 const longTest = { skip: skipUnlessLong, timeout: 600_000 }
 t.setTimeout(0)
@@ -136,7 +137,7 @@ const sharedRuns: [kind: string, options: Partial<ExploreOptions>, line: string]
 ]
 for (const [kind, options, line] of sharedRuns)
   t.test(`${kind} plans share the runs of a correct operator`, longTest, async t => {
-    const folder = t.testdir()
+    const folder = testdir(t)
     const report = await exploreOperator('records-its-starts', { ...options, env: { STARTS: folder }, jobs: 1 })
     assertAllPlansPass(t, report)
     const starts = readdirSync(folder).filter(name => readFileSync(join(folder, name), 'utf8').includes(line)).length
@@ -150,7 +151,7 @@ t.test('a stale list follows a kill in the same step, so the step is not applied
     const options = {
       steps: [{ name: 'create', run }],
       plans: ['kill:create:*', 'lose:create:*', ...plans],
-      env: { STARTS: t.testdir() },
+      env: { STARTS: testdir(t) },
       jobs: 1
     }
     const report = await exploreOperator('records-its-starts', options)

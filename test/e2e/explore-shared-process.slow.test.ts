@@ -7,6 +7,7 @@ import { sustainedLoadOptions } from '../../lib/runtime/threads/index.js'
 import { clustersPerProcess } from '../../lib/testing/explore/runner/cluster-pool.js'
 import { canUseMainThread, ExploreWorker } from '../../lib/testing/explore/runner/operator-test-cluster.js'
 import { ClusterProcess, startCluster, startClusterIn } from '../../lib/testing/index.js'
+import { testdir } from '../support/testdir.js'
 import { until } from './cli-cluster-harness.js'
 
 const timeout = 120_000
@@ -88,7 +89,7 @@ t.test('startCluster does not offer the main thread to users', { timeout }, asyn
 })
 
 t.test('the output of a module is not mistaken for the startup report', { timeout }, async t => {
-  const folder = t.testdir({ 'print.cjs': "if (require('node:worker_threads').isMainThread) console.log('loaded')" })
+  const folder = testdir(t, { 'print.cjs': "if (require('node:worker_threads').isMainThread) console.log('loaded')" })
   const cluster = await startClusterIn(new ClusterProcess([`--require=${folder}/print.cjs`]), {
     nodes: 0,
     threads: 'one'

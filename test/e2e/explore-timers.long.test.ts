@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
 import { explore } from '../../lib/testing/explore/runner/index.js'
 import { skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 
 const longTest = { skip: skipUnlessLong, timeout: 600_000 }
 
@@ -26,7 +27,7 @@ function exploreOperator(t: Test, reconcile: string, plans: string[], patienceMs
       ${reconcile}
     }
     for await (const { type, object } of client.watch('example.com/v1', 'Site')) if (type === 'ADDED') reconcile(object).catch(console.log)`
-  const command = [process.execPath, join(t.testdir({ 'operator.mjs': source }), 'operator.mjs')]
+  const command = [process.execPath, join(testdir(t, { 'operator.mjs': source }), 'operator.mjs')]
   return explore({
     command,
     steps: 'examples/explore/steps/1-create.yaml',
@@ -137,7 +138,7 @@ t.test('an error that lasts prevents a pass until it is accepted, but one that e
   const report = await exploreOperator(t, logging('true'), [killPlan], 10_000)
   t.equal(report.result, 'error')
   t.match(report.text, /^ERROR +Without any fault, the operator keeps logging: no template\n/)
-  const accept = join(t.testdir({ accepted: report.notes[0].id }), 'accepted')
+  const accept = join(testdir(t, { accepted: report.notes[0].id }), 'accepted')
   t.test('it is accepted', async t => {
     t.ok((await exploreOperator(t, logging('true'), [killPlan], 10_000, { accept })).ok)
   })

@@ -11,6 +11,7 @@ import t from 'tap'
 import { readKubeconfig } from '../../lib/hosts/threads/pki/kubeconfig.js'
 import { ensurePki } from '../../lib/hosts/threads/pki/pki.js'
 import { skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import { findEtcd, RealEtcd } from '../unit/store/storage/real-etcd.js'
 import { command, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
 import { assertGearResourceIntact, createGearResource } from './gear-custom-resource.js'
@@ -96,7 +97,7 @@ else {
     async t => {
       const etcd = await RealEtcd.start(etcdBinary.etcd, 3)
       t.teardown(() => etcd.stop())
-      const dataDir = t.testdir()
+      const dataDir = testdir(t)
       const cluster = await TestCluster.up({
         dataDir: path.join(dataDir, 'data'),
         args: ['--etcd-servers', etcd.urls.join(',')]
@@ -162,7 +163,7 @@ else {
       const etcd = await RealEtcd.start(etcdBinary.etcd, 1)
       t.teardown(() => etcd.stop())
       const args = ['--nodes', '0', '--etcd-servers', await etcd.leader()]
-      const cluster = await TestCluster.up({ dataDir: path.join(t.testdir(), 'data'), args })
+      const cluster = await TestCluster.up({ dataDir: path.join(testdir(t), 'data'), args })
       t.teardown(() => cluster.end())
       const session = connectHttp2(readKubeconfig(cluster.kubeconfig))
       t.teardown(() => session.destroy())
@@ -203,7 +204,7 @@ else {
     'a cluster connects to an etcd that requires certificates, and reports wrong certificates',
     { timeout: timeoutMs },
     async t => {
-      const directory = t.testdir()
+      const directory = testdir(t)
       const nowMs = Date.now()
       const createPkiFiles = async (name: string) => {
         const pki = await ensurePki({ directory: path.join(directory, name), hosts: ['127.0.0.1'], nowMs })

@@ -3,12 +3,13 @@
 
 import t from 'tap'
 import { skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import { command, runNode, TestCluster, until } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong
 
 t.test('commands report the impact of faults on a cluster with a workload', { skip, timeout: 600_000 }, async t => {
-  const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--nodes', '2'] })
+  const cluster = await TestCluster.up({ dataDir: testdir(t), args: ['--nodes', '2'] })
   t.teardown(() => cluster.end('SIGKILL'))
   const chaos = async (commandLine: string) => {
     const args = ['chaos', ...commandLine.split(' '), '--data-dir', cluster.dataDir, '-o', 'json']

@@ -8,6 +8,7 @@ import t from 'tap'
 import { Client } from '../../lib/index.js'
 import { assertMode, listRecursively } from '../support/host.js'
 import { reservePorts } from '../support/reservations.js'
+import { testdir } from '../support/testdir.js'
 import { command, type Output, until } from './cli-cluster-harness.js'
 
 /** Every planted value has this word. The rest of a value says where it was planted. */
@@ -145,7 +146,7 @@ function leaksIn(name: string, text: string): string[] {
 t.setTimeout(600_000)
 
 t.test('no file that a command writes has the value of a Secret', { timeout: 600_000 }, async t => {
-  const project = t.testdir({ in: { node_modules: {} }, out: {} })
+  const project = testdir(t, { in: { node_modules: {} }, out: {} })
   const inProject = (name: string) => join(project, name)
   for (const [name, content] of Object.entries(inputs)) writeFileSync(inProject(`in/${name}`), JSON.stringify(content))
   cpSync('examples/explore', inProject('in'), { recursive: true })

@@ -14,6 +14,7 @@ import { ChaosRound } from '../../lib/tools/chaos/runner/checked-fault-round.js'
 import { readAdminCredentials } from '../../lib/tools/chaos/runner/credentials.js'
 import { checkApi } from '../../lib/tools/checkers/index.js'
 import { skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import {
   auditLog,
   auditPolicy,
@@ -38,7 +39,7 @@ t.setTimeout(0)
 
 const lab = await Lab.start()
 lab.attachSelf()
-const policy = path.join(t.testdir({ 'policy.json': JSON.stringify(auditPolicy) }), 'policy.json')
+const policy = path.join(testdir(t, { 'policy.json': JSON.stringify(auditPolicy) }), 'policy.json')
 const upArgs = ['--nodes', '1', '--audit-policy-file', policy, '--audit-log-path', auditLog]
 const controlPlane = await ControlPlane.start(lab, { skewsMs: [0, 2 * minuteMs, -2 * minuteMs], args: upArgs })
 const members = controlPlane.members as [ControlPlaneMember, ControlPlaneMember, ControlPlaneMember]

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import t from 'tap'
 import { skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import { incidents } from '../unit/tools/chaos/incidents.js'
 import { command, runNode } from './cli-cluster-harness.js'
 
@@ -12,7 +13,7 @@ const onThreads = incidents.filter(({ name, link }) => link === undefined && nam
 
 for (const name of onThreads.flatMap(({ name }) => [name, `${name}-fixed`]))
   t.test(name, { skip: skipUnlessLong, timeout }, async t => {
-    const bin = t.testdir()
+    const bin = testdir(t)
     writeFileSync(join(bin, 'kabuki'), `#!/bin/sh\nexec '${process.execPath}' '${command}' "$@"\n`, { mode: 0o755 })
     const env = { PATH: `${bin}${delimiter}${process.env.PATH}` }
     const { code, stdout, stderr } = await runNode(

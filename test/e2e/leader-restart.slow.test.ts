@@ -3,6 +3,7 @@
 
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
+import { testdir } from '../support/testdir.js'
 import { command, runNode } from './cli-cluster-harness.js'
 
 const lease = {
@@ -27,7 +28,7 @@ t.test(
   'settled() passes the time of the Lease that a standby waits for, and `status` names its holder',
   { timeout: 200_000 },
   async t => {
-    const folder = t.testdir({ 'scheduler.json': JSON.stringify(schedulerConfiguration) })
+    const folder = testdir(t, { 'scheduler.json': JSON.stringify(schedulerConfiguration) })
     const cluster = await startCluster({
       nodes: 1,
       stores: 1,
@@ -53,7 +54,7 @@ t.test(
 )
 
 t.test('settled() and a new start of the cluster pass the time of an old Lease', { timeout: 200_000 }, async t => {
-  const folder = t.testdir({ 'scheduler.json': JSON.stringify(schedulerConfiguration) })
+  const folder = testdir(t, { 'scheduler.json': JSON.stringify(schedulerConfiguration) })
   const options = {
     nodes: 1,
     stores: 1,

@@ -4,10 +4,11 @@ import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } fr
 import * as path from 'node:path'
 import t from 'tap'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
+import { testdir } from '../support/testdir.js'
 import { statusOf, TestCluster, until } from './cli-cluster-harness.js'
 
 t.test('a live restore can be undone, and survives a restart and damaged members', { timeout: 300_000 }, async t => {
-  const directory = t.testdir()
+  const directory = testdir(t)
   const dataDir = path.join(directory, 'data')
   const file = path.join(directory, 'backup.db')
   const up = () => TestCluster.up({ dataDir, args: ['--nodes', '1'] })

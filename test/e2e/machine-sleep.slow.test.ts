@@ -4,6 +4,7 @@ import t from 'tap'
 import { Cluster } from '../../lib/hosts/threads/index.js'
 import { planAdvance } from '../../lib/runtime/actor/index.js'
 import { Client } from '../../lib/testing/client.js'
+import { testdir } from '../support/testdir.js'
 import { portStart, until } from './cli-cluster-harness.js'
 
 const hourMs = 3_600_000
@@ -13,7 +14,7 @@ t.test('after a sleep, the clock catches up, keeps a deliberate offset, and evic
   let behindMs = 16 * hourMs
   Date.now = () => realNow() - behindMs
   t.teardown(() => void Object.assign(Date, { now: realNow }))
-  const options = { dataDir: t.testdir(), port: portStart, nodes: 2, stores: 1, runtime: 'simulated' }
+  const options = { dataDir: testdir(t), port: portStart, nodes: 2, stores: 1, runtime: 'simulated' }
   let cluster = await Cluster.start(options)
   t.teardown(() => cluster.stop())
   await cluster.ready()

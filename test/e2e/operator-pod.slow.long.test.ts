@@ -6,6 +6,7 @@ import { promisify } from 'node:util'
 import t from 'tap'
 import { canIsolate, type Program, startCluster } from '../../lib/testing/index.js'
 import { skipUnlessLong as skip } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import {
   binding,
   deployment,
@@ -94,7 +95,7 @@ async function explore(cwd: string, args: string) {
 }
 
 t.test('a project whose operator needs its own Pod passes without any options', { skip }, async t => {
-  const folder = t.testdir({ config: kubebuilderConfig({ env }), 'operator.mjs': operator })
+  const folder = testdir(t, { config: kubebuilderConfig({ env }), 'operator.mjs': operator })
   const { report, stderr } = await explore(folder, '--plan kill:start:* --plan restart:* -- node operator.mjs --lock')
   t.strictSame(
     [report.error, report.result, report.findings, report.notes, report.masks],
@@ -105,7 +106,7 @@ t.test('a project whose operator needs its own Pod passes without any options', 
 })
 
 t.test("an operator that fails with its Deployment's variables is explored without them", { skip }, async t => {
-  const folder = t.testdir({
+  const folder = testdir(t, {
     config: kubebuilderConfig({ env: [{ name: 'CONFIG_FILE', value: '/none' }] }),
     'operator.mjs': operator
   })
@@ -118,7 +119,7 @@ t.test(
   'an operator that works only with the manifests as they are named is explored without the kustomization',
   { skip },
   async t => {
-    const folder = t.testdir({
+    const folder = testdir(t, {
       config: kubebuilderConfig({ env: [fromField('OWN', 'metadata.namespace')] }),
       'operator.mjs': operator
     })
@@ -139,7 +140,7 @@ t.test("the project's webhooks are left out if the operator does not serve them"
     object('admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration', 'checks', { webhooks })
   )
   const { report } = await explore(
-    t.testdir({ config, 'operator.mjs': operator }),
+    testdir(t, { config, 'operator.mjs': operator }),
     '--deployment sites --list -- node operator.mjs'
   )
   t.strictSame([report.error, report.skipped], [undefined, ['the webhooks']])

@@ -7,6 +7,7 @@ import { explore } from '../../lib/testing/explore/runner/index.js'
 import { startCluster } from '../../lib/testing/index.js'
 import { canMount } from '../../lib/testing/run/linux-namespaces.js'
 import { certifyHosts } from '../../lib/testing/run/webhook-services.js'
+import { testdir } from '../support/testdir.js'
 import { binding, crd, deployment, object, role, site } from '../unit/testing/operator-project-fixture.js'
 
 t.setTimeout(300_000)
@@ -33,7 +34,7 @@ function manifestsWith(volumes, env = []) {
 }
 
 t.test("a program sees its volumes beside the host's files, and the host does not change", { skip }, async t => {
-  const host = t.testdir({ covered: { old: 'old' }, own: { token: 'mine' }, neighbour: 'next door' })
+  const host = testdir(t, { covered: { old: 'old' }, own: { token: 'mine' }, neighbour: 'next door' })
   const sources = [
     { secret: { name: 'login', items: [{ key: 'user', path: 'a/b' }] } },
     { configMap: { name: 'none', optional: true } }

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { canBindLowPorts } from '../support/host.js'
 import { skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import { hostPortOf, TestCluster, until } from './cli-cluster-harness.js'
 
 if (skipUnlessLong) {
@@ -16,7 +17,7 @@ if (skipUnlessLong) {
 
 /** How long clients must keep waiting. It exceeds 5 s, which is when a connection dropped by a NetworkPolicy fails. */
 const hangMs = 7_000
-const folder = t.testdir()
+const folder = testdir(t)
 fs.writeFileSync(
   `${folder}/caller.mjs`,
   `import { createSocket } from 'node:dgram'

@@ -6,6 +6,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { Test } from 'tap'
 import { readKubeconfig } from '../../lib/hosts/threads/pki/kubeconfig.js'
+import { testdir } from '../support/testdir.js'
 import { command, portStart, runNode, TestCluster, until } from './cli-cluster-harness.js'
 import { connectHttp2, requestOverHttp2 } from './raw-requests.js'
 
@@ -23,7 +24,7 @@ class SharedEtcdFixture {
     this.#t = t
     this.#url = url
     this.#prefix = prefix
-    this.#directory = t.testdir()
+    this.#directory = testdir(t)
     this.#port = port
   }
 

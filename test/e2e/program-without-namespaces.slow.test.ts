@@ -3,12 +3,13 @@
 import { chmodSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import t from 'tap'
+import { testdir } from '../support/testdir.js'
 import { deployment, object, role } from '../unit/testing/operator-project-fixture.js'
 
 t.setTimeout(120_000)
 
 // kabuki reads PATH when it is loaded.
-const tools = t.testdir({ unshare: '#!/bin/sh\nexit 1\n' })
+const tools = testdir(t, { unshare: '#!/bin/sh\nexit 1\n' })
 chmodSync(join(tools, 'unshare'), 0o755)
 process.env.PATH = [tools, process.env.PATH].join(delimiter)
 const { describeDeployment, InClusterLoginUnavailable, readInstallation, startCluster } = await import(

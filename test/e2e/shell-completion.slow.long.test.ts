@@ -6,6 +6,7 @@ import * as path from 'node:path'
 import t from 'tap'
 import { skipUnlessLong } from '../support/long.js'
 import { skipUnlessUnixShell } from '../support/prerequisites.js'
+import { testdir } from '../support/testdir.js'
 import { command, runNode } from './cli-cluster-harness.js'
 
 const cases = {
@@ -69,7 +70,7 @@ for (const [shell, [program, ...args]] of Object.entries(shells)) {
     (shell === 'bash' || shell === 'zsh' ? skipUnlessUnixShell : skipUnlessLong) ||
     (spawnSync(program, ['--version'], { env }).status !== 0 && `needs ${program}`)
   t.test(`${shell} completes commands, flags, values and files`, { skip }, async t => {
-    const cwd = t.testdir({ 'dead-node.yaml': '' })
+    const cwd = testdir(t, { 'dead-node.yaml': '' })
     writeFileSync(path.join(cwd, 'script'), (await runNode([command, 'completion', shell])).stdout)
     const output = execFileSync(program, args, { cwd, env, encoding: 'utf8', timeout: 120_000 })
     t.strictSame(output.trim().split(/\r?\n/), Object.values(cases))

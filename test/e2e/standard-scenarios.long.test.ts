@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
 import { skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import { deployment, listOf } from '../unit/tools/chaos/scenarios/manifests.js'
 import { command } from './cli-cluster-harness.js'
 
@@ -54,7 +55,7 @@ t.test('piped manifests pass all scenarios, although lost nodes cost calls', { .
 })
 
 t.test('a saved scenario gives the same verdict', { ...options }, async t => {
-  const directory = t.testdir({ app: { 'web.yaml': readFileSync('examples/mistakes/one-replica.yaml', 'utf8') } })
+  const directory = testdir(t, { app: { 'web.yaml': readFileSync('examples/mistakes/one-replica.yaml', 'utf8') } })
   const [app, saved, junit] = ['app', 'saved', 'junit.xml'].map(name => path.join(directory, name))
   chaosRun([app, '--scenarios', 'pod-dies', '--save', saved, '--junit', junit])
   t.match(readFileSync(junit, 'utf8'), /tests="1" failures="1"/)
@@ -90,7 +91,7 @@ t.test('a liveness probe that keeps a slow server from starting is named', { ...
 })
 
 t.test('an unknown image runs in the simulator, and its saved scenario repeats the run exactly', async t => {
-  const [saved, out] = ['saved', 'out'].map(name => path.join(t.testdir(), name))
+  const [saved, out] = ['saved', 'out'].map(name => path.join(testdir(t), name))
   const { verdict, report } = chaosRun([
     'examples/outages/no-prestop-delay.yaml',
     '--scenarios',

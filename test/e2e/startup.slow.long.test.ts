@@ -10,6 +10,7 @@ import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { assertMode, tempFolderEnv } from '../support/host.js'
 import { isLong, skipUnlessLong } from '../support/long.js'
 import { skipUnlessSignals, skipUnlessUnixShell } from '../support/prerequisites.js'
+import { testdir } from '../support/testdir.js'
 import { command, kubectlEnv, type Output, portStart, run, runNode, until } from './cli-cluster-harness.js'
 
 const smallClusterArgs = ['--nodes', '0', '--stores', '1']
@@ -51,7 +52,7 @@ t.test(
   'six clusters that request the same port at once each get their own port and a matching kubeconfig',
   { skip: skipUnlessLong },
   async t => {
-    const directory = t.testdir()
+    const directory = testdir(t)
     const dataDirOf = (index: number): string => path.join(directory, String(index))
     const instances = Array.from({ length: 6 }, (_, index) =>
       spawnUp(['--data-dir', dataDirOf(index), '--port', String(portStart), ...smallClusterArgs])
@@ -81,7 +82,7 @@ t.test(
   'when three clusters start at once in one directory, one runs and the others report the conflict',
   { timeout: 300_000 },
   async t => {
-    const dataDir = path.join(t.testdir(), 'new')
+    const dataDir = path.join(testdir(t), 'new')
     const args = ['--data-dir', dataDir, '--port', String(portStart), ...smallClusterArgs]
     const instances = [spawnUp(args), spawnUp(args), spawnUp(args)]
     await until('every process has started or failed', async () => instances.every(isUpOrFailed))
@@ -102,7 +103,7 @@ t.test(
 )
 
 t.test('kabuki up exits and leaves no files when it is interrupted during startup', { timeout: 300_000 }, async t => {
-  const testDir = t.testdir({ temporary: {} })
+  const testDir = testdir(t, { temporary: {} })
   const temporary = path.join(testDir, 'temporary')
   const directories = (): string[] => readdirSync(temporary)
   const down = () => runNode([command, 'down', '--data-dir', path.join(temporary, directories()[0] as string)])
@@ -152,7 +153,7 @@ t.test(
   'the cluster and commands tolerate a closed stdout, and suggested commands can be pasted into a shell',
   { skip: skipUnlessUnixShell, timeout: 300_000 },
   async t => {
-    const dataDir = path.join(t.testdir(), "it's here")
+    const dataDir = path.join(testdir(t), "it's here")
     mkdirSync(dataDir)
     const instance = spawnUp(['--data-dir', dataDir, '--port', String(portStart), ...smallClusterArgs])
     await until('kabuki up prints its first output', async () => instance.output() !== '')
@@ -185,7 +186,7 @@ t.test(
 )
 
 t.test('a failed start with --detach prints the full error, and makes the data directory private', async t => {
-  const folder = t.testdir({ 'scheduler.yaml': 'kind: Other\nparallelism: no', data: {} })
+  const folder = testdir(t, { 'scheduler.yaml': 'kind: Other\nparallelism: no', data: {} })
   const dataDir = path.join(folder, 'data')
   chmodSync(dataDir, 0o777)
   const args = [

@@ -4,6 +4,7 @@
 import { devNull } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
+import { testdir } from '../support/testdir.js'
 import { TestCluster, until } from './cli-cluster-harness.js'
 
 const clientUrl = import.meta.resolve('@kubernetes/client-node')
@@ -60,7 +61,7 @@ const manifest = {
 }
 
 t.test('clients authenticate with tokens from pods, Secrets and a token file', { timeout: 300_000 }, async t => {
-  const directory = t.testdir({
+  const directory = testdir(t, {
     'lister.mjs': listerSource,
     'all.json': JSON.stringify(manifest),
     'users.csv': '\uFEFFann-token,ann,1,"devs,system:masters"\r\n'

@@ -9,6 +9,7 @@ import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { startCluster } from '../../lib/index.js'
 import { processStateOf } from '../support/host.js'
 import { skipUnlessLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import { command, hostPortOf, run, runNode, TestCluster, until } from './cli-cluster-harness.js'
 import { containerSkipReason } from './containers/host-requirements.js'
 
@@ -139,7 +140,7 @@ t.test(
       async () => (await get('app', '/read?/settings/colour')) === 'blue'
     )
     const whoami = await run(kubectlPath(), [`--kubeconfig=${first.env.KUBECONFIG}`, 'auth', 'whoami'], {
-      HOME: t.testdir()
+      HOME: testdir(t)
     })
     t.match(whoami.stdout, /system:serviceaccount:default:default/)
     for (const name of ['NAMED', 'LINKED'])

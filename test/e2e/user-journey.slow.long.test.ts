@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { canBindLowPorts } from '../support/host.js'
 import { isLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import { hostPortOf, storeLeaderOf, TestCluster, until } from './cli-cluster-harness.js'
 import { assertGearResourceIntact, createGearResource } from './gear-custom-resource.js'
 
@@ -174,7 +175,7 @@ t.test('a typical user session works with the real kubectl', { timeout: 600_000 
         'apply',
         ...flags,
         '-f',
-        join(t.testdir({ 'map.json': JSON.stringify(map) }), 'map.json')
+        join(testdir(t, { 'map.json': JSON.stringify(map) }), 'map.json')
       )
     }
     await apply({ a: '1', b: '2' })

@@ -7,6 +7,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import * as path from 'node:path'
 import t from 'tap'
+import { testdir } from '../support/testdir.js'
 import { TestCluster, until } from './cli-cluster-harness.js'
 
 t.setTimeout(0)
@@ -22,7 +23,7 @@ const podListJson = (...names: string[]): string =>
     items: names.map(name => ({ metadata: { name }, spec: { containers: [{ name: 'a', image: 'pause' }] } }))
   })
 
-const folder = t.testdir({
+const folder = testdir(t, {
   'scheduler.yaml':
     '\ufeffapiVersion: kubescheduler.config.k8s.io/v1\r\nkind: KubeSchedulerConfiguration\r\nleaderElection: {resourceName: mine}\r\n---\r\n',
   pods: {

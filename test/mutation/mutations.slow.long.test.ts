@@ -9,6 +9,7 @@ import t from 'tap'
 import { tuneForSustainedLoad } from '../../lib/runtime/threads/process-launch-tuning.js'
 import { SeedPool } from '../../lib/runtime/threads/seed-pool.js'
 import { isLong } from '../support/long.js'
+import { testdir } from '../support/testdir.js'
 import { mutations } from './index.js'
 import { applyMutation, bundleRunner, changedFilesOf } from './mutated-bundle.js'
 import type { Mutation } from './mutation.js'
@@ -81,7 +82,7 @@ t.test('every mutation has a unique name, a link to the bug it imitates and enou
 })
 
 t.test('the checkers detect every selected mutation and pass the unmodified code', async t => {
-  const directory = t.testdir()
+  const directory = testdir(t)
   // Runs of the unmodified code share this pool, because their runners load mostly the same modules.
   const pool = new SeedPool({ threads: isLong ? concurrency : 1 })
   t.teardown(() => pool.close())

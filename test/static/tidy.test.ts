@@ -31,6 +31,7 @@ import {
   sourceOf
 } from './tidy/rules.js'
 import { checkSeeds } from './tidy/seed-rule.js'
+import { checkTestdirCalls } from './tidy/testdir-rule.js'
 import { importsOf, tokenize } from './tidy/tokens.js'
 import { checkOwnKeyLookups } from './tidy/unsafe-key-lookup-rule.js'
 import { checkStrictMatchers } from './tidy/weak-assertion-rule.js'
@@ -69,6 +70,12 @@ const rules: readonly Rule[] = [
       call => ['test/a.test.ts', `t.${call}`]
     ),
     good: ['test/a.test.ts', 't.strictSame(a, []); t.match(f([], {}), { a: {}, b: g([]), c: d ?? [] })']
+  },
+  {
+    name: 'tests keep their directories until after their teardown',
+    check: checkTestdirCalls,
+    bad: [['test/a.test.ts', 'f(t.testdir({}))']],
+    good: ['test/a.test.ts', 'f(testdir(t, {}), t.testdirName)']
   },
   {
     name: 'tests draw random values from a seed, and wait for their properties',

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { formatMisses } from '../misses.js'
+import { testdir } from '../testdir.js'
 import { runRecorded } from './recorded-run.js'
 import { attemptsOn, formatTable, resultOf, unallowedSkips } from './results.js'
 import { currentRevision, hasSourceChanged, resultsFile } from './revision.js'
@@ -35,14 +36,14 @@ t.test('a job passes only if it finishes without a failure or a missing prerequi
     [job('cannot start', prints('ok 1 - a'), { missing: 'there is no go' }), 'not run']
   ]
   const jobs = rows.map(([job]) => job)
-  const attempts = await runRecorded(jobs, { ...savedIn(t.testdir()), print })
+  const attempts = await runRecorded(jobs, { ...savedIn(testdir(t)), print })
   for (const [job, result] of rows) t.equal(resultOf([job], attempts), result, job.name)
   t.equal(resultOf([jobs[0], job('never started', '')], attempts), 'not run')
   t.match(formatTable(jobs, attempts), /^skips +not run +0 of 1 .*there is no wine.*there is no go/ms)
 })
 
 t.test('a second run repeats only what has not passed, and still reports the failure', async t => {
-  const folder = t.testdir()
+  const folder = testdir(t)
   const [runs, fix] = [`${folder}/runs`, `${folder}/fix`]
   const jobs = [
     job('steady', `fs.appendFileSync(${JSON.stringify(runs)}, 'x'); ${prints('ok 1 - a')}`),
@@ -56,7 +57,7 @@ t.test('a second run repeats only what has not passed, and still reports the fai
 })
 
 t.test('a pass is kept across commits until its part is repeated, and the table names its commit', async t => {
-  const folder = t.testdir()
+  const folder = testdir(t)
   const first = { commit: 'aaa', source: 'a', node: '24.0.0' }
   const second = { commit: 'bbb', source: 'b', node: '24.0.0' }
   const jobs = [job('one', prints('ok 1 - a'), { part: 'pair' }), job('two', prints('ok 1 - a'), { part: 'pair' })]
@@ -81,7 +82,7 @@ t.test('a pass is kept across commits until its part is repeated, and the table 
 })
 
 t.test('a result is not saved if the source has changed meanwhile', async t => {
-  const folder = t.testdir()
+  const folder = testdir(t)
   const checkSource = () => {
     throw new Error('changed')
   }
@@ -95,11 +96,11 @@ t.test('a result is not saved if the source has changed meanwhile', async t => {
 t.test("a job does not inherit the folders that npm chose for the check's own user", async t => {
   t.intercept(process, 'env', { value: { ...process.env, npm_config_cache: 'private' } })
   const jobs = [job('packs', `if (!process.env.npm_config_cache) ${prints('ok 1 - a')}`)]
-  t.equal(resultOf(jobs, await runRecorded(jobs, { ...savedIn(t.testdir()), print })), 'passed')
+  t.equal(resultOf(jobs, await runRecorded(jobs, { ...savedIn(testdir(t)), print })), 'passed')
 })
 
 t.test('the jobs of a run share a folder, which a later run on other source does not see', async t => {
-  const saved = { ...savedIn(t.testdir()), print }
+  const saved = { ...savedIn(testdir(t)), print }
   const packs = "fs.writeFileSync(process.env.TEST_RUN_FOLDER + '/tarball', '', { flag: 'wx' });"
   const reads = "fs.readFileSync(process.env.TEST_RUN_FOLDER + '/tarball');"
   for (const source of ['a', 'b']) {
@@ -120,7 +121,7 @@ t.test('a known difference from upstream fails no job, but the table reports it 
   const compares = (name: string, count: number) =>
     job(name, prints(`    # ${formatMisses(count, 9, 'cells')}\\nok 1 - a`))
   const jobs = [compares('differs', 2), compares('matches', 0)]
-  const attempts = await runRecorded(jobs, { ...savedIn(t.testdir()), print })
+  const attempts = await runRecorded(jobs, { ...savedIn(testdir(t)), print })
   t.equal(resultOf(jobs, attempts), 'passed')
   t.match(
     formatTable(jobs, attempts),
@@ -129,14 +130,14 @@ t.test('a known difference from upstream fails no job, but the table reports it 
 })
 
 t.test('the results of another version do not count', async t => {
-  const saved = { ...savedIn(t.testdir()), print }
+  const saved = { ...savedIn(testdir(t)), print }
   await runRecorded([job('passes', prints('ok 1 - a'))], { ...saved, version: '1.0.0' })
   t.strictSame(Object.keys(await runRecorded([], { ...saved, version: '1.0.0' })), ['passes'])
   t.strictSame(await runRecorded([], { ...saved, version: '1.1.0' }), {})
 })
 
 t.test('the results are no change of the source, whether they are committed or not', async t => {
-  const checkout = t.testdir({ 'code.ts': '' })
+  const checkout = testdir(t, { 'code.ts': '' })
   const git = (...args: string[]) =>
     execFileSync('git', ['-c', 'user.name=test', '-c', 'user.email=test@example.com', ...args], { cwd: checkout })
   const commit = () => {

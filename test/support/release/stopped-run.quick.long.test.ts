@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import t from 'tap'
 import { skipUnlessLong } from '../long.js'
+import { testdir } from '../testdir.js'
 
 t.test('a job that ignores SIGTERM is killed after its run has stopped', { skip: skipUnlessLong }, async t => {
   const server = createServer().listen(0, '127.0.0.1')
@@ -14,7 +15,7 @@ t.test('a job that ignores SIGTERM is killed after its run has stopped', { skip:
   const jobs = [{ part: 'a', name: 'a', command: [process.execPath, '-e', stubborn] }]
   const script = `import { runJobs } from '${new URL('run-jobs.js', import.meta.url)}'
     process.stdin.resume().on('end', () => process.exit())
-    await runJobs(${JSON.stringify(jobs)}, ${JSON.stringify(t.testdir())}, () => {})`
+    await runJobs(${JSON.stringify(jobs)}, ${JSON.stringify(testdir(t))}, () => {})`
   const run = spawn(process.execPath, ['--input-type=module', '-e', script])
   const [socket] = await once(server, 'connection')
   t.teardown(() => socket.destroy())

@@ -5,6 +5,7 @@ import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { skipUnlessUnixShell } from '../prerequisites.js'
+import { testdir } from '../testdir.js'
 import { testRoot } from './test-files.js'
 
 const runner = fileURLToPath(new URL('main.js', import.meta.url))
@@ -31,7 +32,7 @@ t.test('a file passes only if it ends normally, and no assertion fails or is ski
       /missing prerequisites:\n- there is no wine\n/
     ]
   ]
-  const folder = t.testdir(Object.fromEntries(rows.map(([name, code]) => [`${name}.mjs`, withTap(code)])))
+  const folder = testdir(t, Object.fromEntries(rows.map(([name, code]) => [`${name}.mjs`, withTap(code)])))
   for (const [name, , expectedStatus, expectedOutput] of rows) {
     const { status, stdout } = run([join(folder, `${name}.mjs`)])
     t.equal(status, expectedStatus, name)
@@ -52,7 +53,7 @@ t.test('the files of a suite are reported one by one', async t => {
 })
 
 t.test("a file's timeout does not apply to the later files of its suite", async t => {
-  const folder = t.testdir({
+  const folder = testdir(t, {
     'limited.mjs': withTap("t.setTimeout(2000); t.test('a', async t => t.pass('b'))"),
     'later.mjs': withTap("t.test('a', () => new Promise(resolve => setTimeout(resolve, 2500)))")
   })
@@ -81,7 +82,7 @@ t.test('a command that would run no test fails, and says what to do', async t =>
 })
 
 t.test('the tap command runs a file, and fails if the file fails', { skip: skipUnlessUnixShell }, async t => {
-  const folder = t.testdir({ 'passes.mjs': withTap("t.pass('a')"), 'fails.mjs': withTap("t.fail('a')") })
+  const folder = testdir(t, { 'passes.mjs': withTap("t.pass('a')"), 'fails.mjs': withTap("t.fail('a')") })
   // Other tests are running from the build, so this npm builds nothing.
   const variables = { npm_config_script_shell: 'true' }
   const tap = (file: string) =>

@@ -6,13 +6,14 @@
 import t from 'tap'
 
 const files: readonly string[] = JSON.parse(process.env.TEST_FILES ?? '[]')
-const { test, teardown, testdir, setTimeout } = t
+const { test, after, teardown, testdir, setTimeout } = t
 for (const file of files)
   await test(file, async subtest => {
     t.test = (...args) => subtest.test(...args)
+    t.after = (...args) => subtest.after(...args)
     t.teardown = (...args) => subtest.teardown(...args)
     t.testdir = (...args) => subtest.testdir(...args)
     t.setTimeout = (...args) => subtest.setTimeout(...args)
     await import(`../../${file}`)
-    Object.assign(t, { test, teardown, testdir, setTimeout })
+    Object.assign(t, { test, after, teardown, testdir, setTimeout })
   })

@@ -7,12 +7,13 @@ import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { startCluster } from '../../../lib/index.js'
 import { skipUnlessLinux } from '../../support/prerequisites.js'
+import { testdir } from '../../support/testdir.js'
 import { registerSource, writeSystemFile } from '../tools/user-actors/fixture-run-user-files.js'
 
 const command = fileURLToPath(new URL('../../../bundle/kabuki.js', import.meta.url))
 const header = '{"format":"kabuki history","version":1,"kind":"register"}\n'
 const write = '{"op":"write","client":"a","key":"x","from":0,"until":10,"value":1}\n'
-const folder = t.testdir({
+const folder = testdir(t, {
   'empty.jsonl': header,
   'good.jsonl': header + write,
   'crash.cjs': "process.stdout.write = () => setImmediate(() => { throw new Error('a bug') })"

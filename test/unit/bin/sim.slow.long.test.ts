@@ -9,6 +9,7 @@ import t from 'tap'
 import { withJunit } from '../../../bin/commands/sim/junit.js'
 import { replayCommandOf } from '../../../lib/tools/sim-command/workloads/index.js'
 import { skipUnlessLong } from '../../support/long.js'
+import { testdir } from '../../support/testdir.js'
 import { registerSource, writeSystemFile } from '../tools/user-actors/fixture-run-user-files.js'
 
 const command = fileURLToPath(new URL('../../../bundle/kabuki.js', import.meta.url))
@@ -103,7 +104,7 @@ t.test(
   '--junit reports a failing seed as a failure, with a command that repeats it',
   { skip: skipUnlessLong },
   async t => {
-    const report = join(t.testdir(), 'report.xml')
+    const report = join(testdir(t), 'report.xml')
     const file = writeSystemFile(registerSource({ saves: false, faults: ['kill'] }))
     t.equal(sim(file, '--seeds', '6', '--jobs', '1', '--junit', report).status, 1)
     const xml = readFileSync(report, 'utf8')
@@ -122,7 +123,7 @@ t.test(
 t.test(
   '--junit reports a workload’s seeds, replaces a stale report after bad input, and never overwrites a source file',
   async t => {
-    const report = join(t.testdir(), 'report.xml')
+    const report = join(testdir(t), 'report.xml')
     t.equal(sim('--workload', 'kv', '--seeds', '2', '--for', '1s', '--jobs', '1', '--junit', report).status, 0)
     t.match(
       readFileSync(report, 'utf8'),
@@ -140,7 +141,7 @@ t.test(
 )
 
 t.test('--junit distinguishes violations, undecided seeds, crashed seeds, low coverage and an early stop', async t => {
-  const report = join(t.testdir(), 'report.xml')
+  const report = join(testdir(t), 'report.xml')
   const passed = { violations: [], unknown: undefined, virtualMs: 0, traceHash: '' }
   const results = [
     { ...passed, seed: 1, violations: [{ guarantee: 'a < b', excerpt: 'it was not' }] },

@@ -7,12 +7,13 @@ import { readStartOptions } from '../../../bin/commands/up/start-cluster-options
 import { objectsOf } from '../../../lib/testing/client.js'
 import type { StartOptions } from '../../../lib/testing/index.js'
 import { readDefinitions } from '../../../lib/testing/prerequisites.js'
+import { testdir } from '../../support/testdir.js'
 import { useTools } from '../tools/manifests/tools.js'
 
 const definition = (name: string): string =>
   `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: ${name}}}`
 
-const folder = t.testdir({
+const folder = testdir(t, {
   'encryption.yaml': [
     'kind: EncryptionConfiguration',
     'apiVersion: apiserver.config.k8s.io/v1',

@@ -7,6 +7,7 @@ import { dirname, resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
+import { testdir } from '../../support/testdir.js'
 
 const command = resolve('dist/bundle/kabuki.js')
 const elections = `cluster: { nodes: 0 }
@@ -33,7 +34,7 @@ steps:
   - apply: [{ apiVersion: v1, kind: ConfigMap, metadata: { name: ${name} } }]
   - wait: 1s
   - { expect: { get: configmaps } }`
-const cwd = t.testdir({
+const cwd = testdir(t, {
   'mine.ts': controller,
   'crashes.yaml': `${withObjectNamed('x')}\nvary: { 'steps[0].apply[0].metadata.name': [memory, stuck, loop, exit, throw, good] }`,
   'stuck.yaml': withObjectNamed('stuck'),

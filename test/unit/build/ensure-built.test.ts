@@ -3,6 +3,7 @@ import { readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync }
 import { join } from 'node:path'
 import t from 'tap'
 import { checkout, pathPattern } from '../../../build/paths.js'
+import { testdir } from '../../support/testdir.js'
 
 const smallBuild = `import { mkdirSync, readdirSync, rmSync } from 'node:fs'
   rmSync('dist/bundle', { recursive: true, force: true })
@@ -11,7 +12,7 @@ const smallBuild = `import { mkdirSync, readdirSync, rmSync } from 'node:fs'
   process.stdout.write('built')`
 
 t.test('the package is built again exactly when its sources changed or its last build is incomplete', async t => {
-  const folder = t.testdir({
+  const folder = testdir(t, {
     'package.json': '{"type":"module"}',
     actors: {},
     bin: {},

@@ -7,8 +7,9 @@ import { ensurePki } from '../../../lib/hosts/threads/index.js'
 import { HttpsTransport } from '../../../lib/io/api-transport/node/index.js'
 import { isInternalFailure } from '../../../lib/testing/explore/runner/internal-failures.js'
 import { ApiConnection } from '../../../lib/tools/chaos/runner/api-connection.js'
+import { testdir } from '../../support/testdir.js'
 
-const pki = await ensurePki({ directory: t.testdir(), nowMs: Date.now() })
+const pki = await ensurePki({ directory: testdir(t), nowMs: Date.now() })
 const keyPair = { cert: pki.server.certPem, key: pki.server.keyPem }
 const server = createServer(keyPair, (request, response) => {
   if (request.url === '/echo') request.pipe(response)

@@ -5,9 +5,10 @@ import { dirname, join } from 'node:path'
 import t from 'tap'
 import { controlSocketPath, serveControlInDataDir } from '../../../lib/io/control/node/index.js'
 import { skipUnlessLinux } from '../../support/prerequisites.js'
+import { testdir } from '../../support/testdir.js'
 
 t.test('the temporary folder is removed even if the data directory was deleted', { skip: skipUnlessLinux }, async t => {
-  const dataDir = join(t.testdir(), 'long'.repeat(30))
+  const dataDir = join(testdir(t), 'long'.repeat(30))
   mkdirSync(dataDir)
   const close = await serveControlInDataDir(dataDir, async () => null)
   const folder = dirname(controlSocketPath(dataDir))

@@ -7,13 +7,14 @@ import t from 'tap'
 import type { LogRotation } from '../../../lib/io/config-and-log-files/index.js'
 import { createNamedFilesPort } from '../../../lib/io/config-and-log-files/node/port.js'
 import { assertMode } from '../../support/host.js'
+import { testdir } from '../../support/testdir.js'
 import { PortHarness } from './port-harness.js'
 
 const harness = await PortHarness.start('named-files', async () => createNamedFilesPort, {})
 t.teardown(() => harness.kill())
 
 t.test('a log is rotated before it exceeds its size limit', async t => {
-  const directory = t.testdir({ 'audit-notes.txt': 'mine' })
+  const directory = testdir(t, { 'audit-notes.txt': 'mine' })
   const path = join(directory, 'logs', 'audit.log')
   const rotation: LogRotation = { bytesMax: 10, backupsMax: 2, ageMsMax: 0 }
   const old = 'audit-2020-01-01T00-00-00.000.log'
@@ -37,7 +38,7 @@ t.test('a log is rotated before it exceeds its size limit', async t => {
 })
 
 t.test('a rotated log is compressed', async t => {
-  const directory = t.testdir({})
+  const directory = testdir(t, {})
   const path = join(directory, 'audit.log')
   for (const text of ['12345\n', '678\n'])
     await harness.ask('append', {
@@ -52,7 +53,7 @@ t.test('a rotated log is compressed', async t => {
 })
 
 t.test('a read returns the current content of a file', async t => {
-  const path = join(t.testdir({ settings: 'a' }), 'settings')
+  const path = join(testdir(t, { settings: 'a' }), 'settings')
   t.hasStrict(await harness.ask('read', { path }), { ok: true, value: 'a' })
   writeFileSync(path, 'b')
   t.hasStrict(await harness.ask('read', { path }), { ok: true, value: 'b' })

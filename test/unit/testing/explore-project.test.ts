@@ -13,6 +13,7 @@ import {
   type RunOptions,
   resolveVariables
 } from '../../../lib/testing/index.js'
+import { testdir } from '../../support/testdir.js'
 import { skipWithoutTools, useTools, withTools } from '../tools/manifests/tools.js'
 import {
   binding,
@@ -61,7 +62,7 @@ t.test('a kubebuilder project is read as config/default deploys it, and options 
     deployment({ env: literals({ B: 'patched' }), envFrom: [{ configMapRef: { name: 'settings' } }] })
   )
   const overlay = { patches: [{ patch }], configMapGenerator: [{ name: 'settings', literals: ['C="x=y"'] }] }
-  const root = t.testdir({ config: kubebuilderConfig({ env: literals({ A: 'a', B: 'b' }) }, overlay) })
+  const root = testdir(t, { config: kubebuilderConfig({ env: literals({ A: 'a', B: 'b' }) }, overlay) })
   const { namespace, roles, steps, env, notices } = discover(root)
   t.strictSame(
     [namespace, roles, steps, env],
@@ -83,7 +84,7 @@ t.test(
   { skip: skipWithoutTools },
   async t => {
     const overlay = { namePrefix: 'my-', configMapGenerator: [{ name: 'settings', literals: ['C=c'] }] }
-    const root = t.testdir({
+    const root = testdir(t, {
       config: kubebuilderConfig({ envFrom: [{ configMapRef: { name: 'settings' } }] }, overlay)
     })
     const { namespace, roles, steps, env, notices } = withTools(true, () => discover(root, { deployment: 'sites' }))
@@ -100,7 +101,7 @@ t.test('the deploy folder of an old operator-sdk project is read', async t => {
     'role_binding.yaml': documents(binding('ClusterRole', 'manager-role', 'REPLACE_NAMESPACE')),
     crds: { 'sites_crd.yaml': documents(crd()), 'site_cr.yaml': documents(site()) }
   }
-  const { roles, steps, env } = discover(t.testdir({ deploy }))
+  const { roles, steps, env } = discover(testdir(t, { deploy }))
   t.strictSame([roles, steps, env], [['manager-role'], ['site_cr'], { WATCH_NAMESPACE: 'default' }])
 })
 
@@ -132,7 +133,7 @@ for (const [title, samples, expected] of [
   ]
 ] as const)
   t.test(title, async t =>
-    t.strictSame(discover(t.testdir({ config: { ...kubebuilderConfig({}), samples } })).steps, expected)
+    t.strictSame(discover(testdir(t, { config: { ...kubebuilderConfig({}), samples } })).steps, expected)
   )
 
 t.test('a field that the CRD does not define is removed from a sample, with a notice', async t => {
@@ -140,7 +141,7 @@ t.test('a field that the CRD does not define is removed from a sample, with a no
     ...kubebuilderConfig({}),
     samples: { 'a.yaml': documents(site('v1', { greeting: 'Hello', old: 1 })) }
   }
-  const { samples, notices } = discover(t.testdir({ config }))
+  const { samples, notices } = discover(testdir(t, { config }))
   t.strictSame(samples, [site()])
   t.match(notices, 'does not define: spec.old.')
 })
@@ -161,7 +162,7 @@ t.test('examples replace a scaffolded sample that lacks required fields', async 
     crd: { 'crd.yaml': documents(crd(['greeting'])) },
     samples: { 'a.yaml': documents(site('v1', { foo: 'bar' })) }
   }
-  const root = t.testdir({ with: { config, example: { 'b.yaml': v1 } }, without: { config: structuredClone(config) } })
+  const root = testdir(t, { with: { config, example: { 'b.yaml': v1 } }, without: { config: structuredClone(config) } })
   t.match(discover(join(root, 'with')), { steps: ['b'], notices: /not filled in and needs greeting/ })
   t.throws(() => discover(join(root, 'without')), /no usable sample/)
 })
@@ -197,7 +198,7 @@ t.test(
       ...[operator, crd(), role(), binding(), object('v1', 'ConfigMap', 'settings', { data: { MODE: 'fast' } })],
       object('v1', 'Secret', 'login', { stringData: { token: 'hunter2' } })
     )
-    const file = join(t.testdir({ 'chart.yaml': `---\n# Source: empty.yaml\n---\n${chart}` }), 'chart.yaml')
+    const file = join(testdir(t, { 'chart.yaml': `---\n# Source: empty.yaml\n---\n${chart}` }), 'chart.yaml')
     const { env, notices } = resolve({ crds: file, rbac: file, env: { HOST: 'b$$' } })
     t.strictSame(env, {
       MY_MODE: 'fast',
@@ -285,7 +286,7 @@ t.test(
     const checks = object('admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration', 'checks')
     const hooks = { 'kustomization.yaml': 'resources: [checks.yaml]', 'checks.yaml': documents(checks) }
     const other = { 'kustomization.yaml': '{ namePrefix: other-, resources: [../crd, ../manager] }' }
-    const config = join(t.testdir({ config: { ...kubebuilderConfig({}, overlay), hooks, other } }), 'config')
+    const config = join(testdir(t, { config: { ...kubebuilderConfig({}, overlay), hooks, other } }), 'config')
     const read = options => {
       const { objects, ...rest } = withTools(true, () => resolveAround({ crds: join(config, 'crd/bases'), ...options }))
       return {
@@ -316,7 +317,7 @@ t.test(
 
 t.test('a project that the user did not ask for hides no objects, and does not apply to another operator', async t => {
   const config = kubebuilderConfig({ env: [fromField('WATCH_NAMESPACE', 'metadata.namespace')] })
-  const root = t.testdir({ config, 'other.yaml': documents({ ...crd(), metadata: { name: 'others.example.com' } }) })
+  const root = testdir(t, { config, 'other.yaml': documents({ ...crd(), metadata: { name: 'others.example.com' } }) })
   const { namespace, env } = resolveAround({ crds: join(root, 'config/crd') }, [{ name: 'unknown', run() {} }])
   t.strictSame([namespace, env], ['sites-system', { WATCH_NAMESPACE: '' }])
   t.equal(resolveAround({ crds: join(root, 'other.yaml') }).deployment, undefined)
@@ -339,7 +340,7 @@ t.test("the files of the operator's image that are missing here are named", asyn
     COPY templates templates
     COPY LICENSE /legal
     ENTRYPOINT ["/manager"]`
-  const root = t.testdir({ Dockerfile, templates: {} })
+  const root = testdir(t, { Dockerfile, templates: {} })
   t.match(describeMissingImageFiles(root, root), ['missing here: tools/helper (from dist/*). '])
   t.strictSame(describeMissingImageFiles(join(root, 'templates')), [])
 })

@@ -5,6 +5,7 @@ import t from 'tap'
 import { excerptLog } from '../../../lib/testing/explore/runner/explore-error.js'
 import { explore } from '../../../lib/testing/explore/runner/index.js'
 import { readWorkload } from '../../../lib/testing/explore/runner/read-workload.js'
+import { testdir } from '../../support/testdir.js'
 import { useTools } from '../tools/manifests/tools.js'
 
 useTools(t)
@@ -26,7 +27,7 @@ t.test(
       'kustomization.yaml': 'resources: [web.yaml]',
       more: {}
     }
-    const names = readWorkload(t.testdir({ ...files, ...others })).steps.map(({ name }) => name)
+    const names = readWorkload(testdir(t, { ...files, ...others })).steps.map(({ name }) => name)
     t.strictSame(names, ['9-a', '10-b', 'delete-2', 'fur-x', 'web', 'web-2'])
   }
 )
@@ -34,7 +35,7 @@ t.test(
 t.test('steps follow a kustomization into subfolders', async t => {
   const patch = text({ ...object('ConfigMap', 'a'), data: { k: 'v' } })
   const overlay = text({ resources: ['b.yaml'], namespace: 'shop', namePrefix: 'my-', patches: [{ patch }] })
-  const folder = t.testdir({
+  const folder = testdir(t, {
     'kustomization.yaml': 'resources: [more, own.yaml]',
     'own.yaml': a,
     more: { 'kustomization.yaml': overlay, 'b.yaml': a, 'unlisted.yaml': a }
@@ -46,7 +47,7 @@ t.test('steps follow a kustomization into subfolders', async t => {
 })
 
 t.test('`explore` starts a new workload step when a manifest repeats an object', async t => {
-  const folder = t.testdir({
+  const folder = testdir(t, {
     'all.yaml': text(object('Secret', 's'), object('ConfigMap', 'a'), object('ConfigMap', 'a'), object('Pod', 'p'))
   })
   t.strictSame(outline(folder), ['all: s,a', 'all-2: a,p'])
@@ -58,7 +59,7 @@ t.test('kubectl output saved by PowerShell is read and stripped of server-genera
     `\ufeff${JSON.stringify({ kind: 'List', items: [saved] }, null, 1).replaceAll('\n', '\r\n')}`,
     'utf16le'
   )
-  t.strictSame(readWorkload(t.testdir({ 'a.json': list })).steps, [
+  t.strictSame(readWorkload(testdir(t, { 'a.json': list })).steps, [
     { name: 'a', objects: [object('ConfigMap', 'a', { labels: { k: 'v' } })] }
   ])
 })
@@ -78,7 +79,7 @@ t.test('`explore` sets aside CRDs, webhooks and undeclared namespaces to install
 })
 
 t.test('bad input produces an error report that locates the problem', async t => {
-  const folder = t.testdir({
+  const folder = testdir(t, {
     'good.yaml': a,
     'broken.yaml': 'a: [',
     'words.yaml': 'just words',

@@ -3,6 +3,7 @@
 import t from 'tap'
 import { webhooksOf } from '../../../lib/testing/run/apply-installation.js'
 import { type InstallOptions, kindAndName, readInstallation } from '../../../lib/testing/run/read-installation.js'
+import { testdir } from '../../support/testdir.js'
 import { useTools } from '../tools/manifests/tools.js'
 
 useTools(t)
@@ -100,7 +101,7 @@ const savedMetadata = {
   creationTimestamp: '2026-01-01T00:00:00Z'
 }
 
-const folder = t.testdir({
+const folder = testdir(t, {
   project: config('namespace: shop-system\nresources: [../crd, ../rbac, ../webhook]'),
   unhooked: config('namespace: shop-system\nresources: [../crd, ../rbac]'),
   bare: config(),

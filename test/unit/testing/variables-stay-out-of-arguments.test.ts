@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { findTool, preserveVariables } from '../../../lib/testing/run/linux-namespaces.js'
 import { skipUnlessLinux } from '../../support/prerequisites.js'
+import { testdir } from '../../support/testdir.js'
 
 const skip = skipUnlessLinux || (spawnSync('env', ['-S', 'true']).status !== 0 && 'this needs env -S')
 const shell = ['/bin/sh', '-c', 'exec "$@"', 'sh']
@@ -33,7 +34,7 @@ t.test('the program gets exactly its variables, and no argument contains a value
 })
 
 t.test('the variables also arrive if env has no -S', { skip }, async t => {
-  const oldEnv = join(t.testdir(), 'env')
+  const oldEnv = join(testdir(t), 'env')
   writeFileSync(oldEnv, `#!/bin/sh\n[ "$1" != -S ] && exec ${findTool('env')} "$@"\n`, { mode: 0o755 })
   t.strictSame(variablesSeenWith(await preserveVariables(shell, variables, oldEnv)), expected)
 })

@@ -6,13 +6,14 @@ import t from 'tap'
 import { containerSkipReason } from '../../../e2e/containers/host-requirements.js'
 import { skipUnlessLong } from '../../../support/long.js'
 import { fuseSkipReason, skipUnlessRoot } from '../../../support/root.js'
+import { testdir } from '../../../support/testdir.js'
 import { type Listing, listingScript, OperationSequence, parseListing } from './file-operations.js'
 import { perform, totalLoss } from './mounted-volume.js'
 
 const sequenceCount = 24
 /** If another process runs sync(2), either side keeps more than it must. */
 const attemptsMax = 3
-const folder = t.testdir({ live: {}, copy: {} })
+const folder = testdir(t, { live: {}, copy: {} })
 
 /**
  * The pauses let writes that ext4 has started complete, and let the clock tick, so that each write changes its file's

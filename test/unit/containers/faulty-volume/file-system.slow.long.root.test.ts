@@ -6,6 +6,7 @@ import { seededRandom } from '../../../../lib/runtime/std/index.js'
 import { containerSkipReason } from '../../../e2e/containers/host-requirements.js'
 import { skipUnlessLong } from '../../../support/long.js'
 import { fuseSkipReason } from '../../../support/root.js'
+import { testdir } from '../../../support/testdir.js'
 import { perform, totalLoss } from './mounted-volume.js'
 
 const skip = containerSkipReason() ?? fuseSkipReason() ?? false
@@ -17,7 +18,7 @@ const writeMapped = (file: string, isSynced: boolean, create = 'echo old >'): st
     ${isSynced ? `syscall(${msync}, $page, 4, 4);` : ''} close STDOUT; sleep 600' &) | cat`
 
 t.test('without /dev/fuse, the error says what to do', async t => {
-  t.throws(() => checkFuse(`${t.testdir()}/fuse`), /the StorageClass faulty needs .*modprobe fuse/)
+  t.throws(() => checkFuse(`${testdir(t)}/fuse`), /the StorageClass faulty needs .*modprobe fuse/)
 })
 
 t.test('files, links and attributes behave as in an ordinary directory', { skip }, async t => {

@@ -5,6 +5,7 @@ import type { Test } from 'tap'
 import type { VolumeChanges } from '../../../../lib/containers/faulty-volume/index.js'
 import { runInUserNamespace } from '../../../../lib/io/namespace/node/index.js'
 import { seededRandom } from '../../../../lib/runtime/std/index.js'
+import { testdir } from '../../../support/testdir.js'
 import type { VolumeStep } from './fixture-steps.js'
 
 const fixture = fileURLToPath(new URL('fixture-steps.js', import.meta.url))
@@ -14,7 +15,7 @@ export async function perform(
   t: Test,
   ...steps: VolumeStep[]
 ): Promise<{ outputs: string[]; reports: VolumeChanges[]; descriptors: number }> {
-  return JSON.parse(await runInUserNamespace([process.execPath, fixture, t.testdir(), JSON.stringify(steps)]))
+  return JSON.parse(await runInUserNamespace([process.execPath, fixture, testdir(t), JSON.stringify(steps)]))
 }
 
 /** The first random number decides whether the whole journal is lost, and one more for each file whether it is torn. */

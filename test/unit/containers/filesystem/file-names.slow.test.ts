@@ -12,6 +12,7 @@ import { rootViewOf } from '../../../../lib/containers/filesystem/mount-points.j
 import { Mount } from '../../../../lib/containers/filesystem/mounts.js'
 import { VolumeDisk } from '../../../../lib/containers/filesystem/volumes/persistent-volume-storage.js'
 import { DiskNames, skipSyncsIn } from '../../../../lib/runtime/platform/index.js'
+import { testdir } from '../../../support/testdir.js'
 
 const nowMs = () => 1_700_000_000_000
 const emptyTree = () => new FileTree(2 ** 30, nowMs, 0o777)
@@ -68,7 +69,7 @@ const operations = {
 }
 
 t.test('random operations on awkward names give the same result as in memory, and stay inside the volume', async t => {
-  const root = fs.realpathSync(t.testdir())
+  const root = fs.realpathSync(testdir(t))
   imitateFolding(t, root)
   t.teardown(skipSyncsIn(root))
   const steps = fc.constantFrom(...similarNames).chain(names => {
@@ -94,7 +95,7 @@ t.test('random operations on awkward names give the same result as in memory, an
 })
 
 t.test('ordinary names are stored unchanged, as earlier releases and host programs store them', async t => {
-  const root = fs.realpathSync(t.testdir())
+  const root = fs.realpathSync(testdir(t))
   imitateFolding(t, root)
   const disk = diskIn(root)
   const files = viewOf((await open(disk)).tree)
@@ -106,7 +107,7 @@ t.test('ordinary names are stored unchanged, as earlier releases and host progra
 })
 
 t.test('under the rules of Windows, every name becomes one ordinary file and is listed again', async t => {
-  const directory = t.testdir()
+  const directory = testdir(t)
   const random = await fc.sample(
     fc.string({ unit: fc.constantFrom(...'aA.\\: %=@\u00e9', 'nul', 'Com1'), minLength: 3 }),
     {

@@ -13,12 +13,13 @@ import type { FileView } from '../../../../lib/containers/filesystem/process-fil
 import { VolumeDisk } from '../../../../lib/containers/filesystem/volumes/persistent-volume-storage.js'
 import { seededRandom } from '../../../../lib/runtime/std/index.js'
 import { skipUnlessLinux, skipUnlessSymlinks } from '../../../support/prerequisites.js'
+import { testdir } from '../../../support/testdir.js'
 
 const nowMs = (): number => 1_700_000_000_123
 const viewIn = (tree: FileTree): FileView => rootViewOf(Mount.of({ tree, type: 'ext4', source: 'test' }))
 const empty = (): FileTree => new FileTree(2 ** 30, nowMs, 0o777)
 
-const folderOf = (t: Test): string => path.join(t.testdir(), 'volumes')
+const folderOf = (t: Test): string => path.join(testdir(t), 'volumes')
 
 async function open(folder: string, bytesMax = 2 ** 30) {
   const disk = new VolumeDisk({ volumes: folder, marks: `${folder}-marks` }, 'host/claim')
@@ -173,7 +174,7 @@ t.test('a change is atomic wherever a crash interrupts it', async t => {
     for (const [uid, at] of ['/b', '/d/a'].entries())
       await view.writeFile(at, at).then(() => view.chown(at, { uid: uid + 7 }))
   }
-  const top = t.testdir()
+  const top = testdir(t)
   for (const [name, change] of Object.entries(changes)) {
     const model = empty()
     await fill(viewIn(model))
@@ -237,7 +238,7 @@ t.test(
   'writes to a full disk fail, and succeed again after files are removed',
   { skip: skipUnlessLinux || (!hasMounts && 'needs user namespaces') },
   async t => {
-    const folder = t.testdir()
+    const folder = testdir(t)
     const ports = new URL('../../../../lib/containers/filesystem/', import.meta.url)
     const script = `
     const { ShellVolumes } = await import('${ports}volumes/volumes.js'), { rootViewOf } = await import('${ports}mount-points.js')
@@ -258,7 +259,7 @@ t.test(
 )
 
 t.test('no operation can reach a file outside the volume', { skip: skipUnlessSymlinks }, async t => {
-  const top = t.testdir({ outside: { secret: 'not yours' } })
+  const top = testdir(t, { outside: { secret: 'not yours' } })
   const outside = path.join(top, 'outside')
   const before = fs.statSync(path.join(outside, 'secret'))
   const { files, tree, disk } = await open(path.join(top, 'volumes'))
@@ -320,7 +321,7 @@ t.test('a move is rejected if the resulting path would be too deep for the host'
 })
 
 t.test('a damaged volume is rejected with advice, and is left unchanged', async t => {
-  const top = t.testdir()
+  const top = testdir(t)
   const edit = (file: string, change: (bytes: Buffer) => Uint8Array): void =>
     fs.writeFileSync(file, change(fs.readFileSync(file)))
   const rows: readonly (readonly [damage: (index: string, directory: string) => void, said: RegExp])[] = [
@@ -366,7 +367,7 @@ t.test('a damaged volume is rejected with advice, and is left unchanged', async 
 })
 
 t.test('a volume in the legacy single-file format is migrated', async t => {
-  const top = t.testdir()
+  const top = testdir(t)
   const { index } = await open(path.join(top, 'named'))
   const attributes = { mode: 0o640, uid: 7, gid: 8, mtimeMs: 1_600_000_000_001 }
   const saved = [

@@ -3,6 +3,7 @@ import * as path from 'node:path'
 import t from 'tap'
 import { ProgramFiles } from '../../../../lib/containers/host-program/node/program-directory.js'
 import type { ContainerConfig, Mount } from '../../../../lib/kubernetes/kubelet/index.js'
+import { testdir } from '../../../support/testdir.js'
 
 const settings = { name: 'settings', kept: false, files: { a: 'one', 'deep/b': 'two' } }
 const volumes = [settings, { name: 'data', kept: true, files: {} }]
@@ -15,7 +16,7 @@ function mounted(folder: string, mounts: readonly Mount[]): { files: ProgramFile
 }
 
 t.test('mounts can be nested, and a volume update does not affect inner mounts or subPaths', async t => {
-  const { files, root } = mounted(t.testdir({ data: { c: 'three' } }), [
+  const { files, root } = mounted(testdir(t, { data: { c: 'three' } }), [
     { path: '/etc/app/data', volume: 'data' },
     { path: '/etc/app', volume: 'settings' },
     { path: '/one', volume: 'settings', subPath: 'a' }
@@ -28,7 +29,7 @@ t.test('mounts can be nested, and a volume update does not affect inner mounts o
 })
 
 t.test("no mount path can escape the program's root", async t => {
-  const folder = t.testdir({ data: {} })
+  const folder = testdir(t, { data: {} })
   const { files, root } = mounted(folder, [{ path: '/../home', volume: 'settings' }])
   t.ok(existsSync(path.join(root, 'home/a')))
   t.strictSame(readdirSync(files.variables.HOME as string), [])

@@ -5,9 +5,10 @@ import t from 'tap'
 import { checkMountPoints } from '../../../../lib/containers/runc/node/bundle.js'
 import { readImageText, resolveInImage } from '../../../../lib/containers/runc/node/image-files.js'
 import { skipUnlessSymlinks } from '../../../support/prerequisites.js'
+import { testdir } from '../../../support/testdir.js'
 
 t.test('the symlinks of an image are resolved inside it', { skip: skipUnlessSymlinks }, async t => {
-  const top = t.testdir({ secret: 'outside', root: { secret: 'inside', etc: {}, dev: {} } })
+  const top = testdir(t, { secret: 'outside', root: { secret: 'inside', etc: {}, dev: {} } })
   const root = `${top}/root`
   const links = { up: '../../secret', absolute: `${top}/secret`, loop: 'loop', devices: '/dev' }
   for (const [name, target] of Object.entries(links)) fs.symlinkSync(target, `${root}/etc/${name}`)

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import type { ExecResult } from '../../../../lib/kubernetes/kubelet/index.js'
 import { skipUnlessSymlinks } from '../../../support/prerequisites.js'
+import { testdir } from '../../../support/testdir.js'
 import { ShellTest, testTimeoutMs } from './harness.js'
 
 const shell = await ShellTest.start()
@@ -260,7 +261,7 @@ t.test(
   'a host-backed volume shares changes both ways, and its symlinks cannot escape',
   { skip: skipUnlessSymlinks },
   async t => {
-    const top = t.testdir({ data: { old: 'from the host\n', sub: { deep: '1' } }, outside: { secret: 'not yours' } })
+    const top = testdir(t, { data: { old: 'from the host\n', sub: { deep: '1' } }, outside: { secret: 'not yours' } })
     const data = join(top, 'data')
     symlinkSync(data, join(top, 'target')) // A driver that cannot mount publishes its volume as a symlink.
     symlinkSync('../outside', join(data, 'up'))
@@ -324,7 +325,7 @@ t.test('block devices, character devices and FIFOs behave as special files', { s
   for (const [script, expectedOutput] of rows)
     t.equal((await shell.runToExit(script, { mounts })).stdout, expectedOutput, script)
   t.match((await shell.runToExit('mknod /tmp/b b 1 1', { uid: 7 })).stderr, /Operation not permitted/)
-  const top = t.testdir({ image: 'raw data' })
+  const top = testdir(t, { image: 'raw data' })
   symlinkSync(join(top, 'image'), join(top, 'target'))
   await shell.port.askOrThrow('volume', { name: 'published', files: {}, folder: join(top, 'target') })
   const script =

@@ -8,6 +8,7 @@ import { listenExclusively } from '../../../../lib/hosts/threads/socket-lock.js'
 import { AddressTable, addressTableBytes } from '../../../../lib/io/network/address-table.js'
 import { skipUnlessLinux } from '../../../support/prerequisites.js'
 import { reservePorts } from '../../../support/reservations.js'
+import { testdir } from '../../../support/testdir.js'
 
 // Simulates a loopback interface, and tracks which addresses are in use.
 function fakeLoopback(allowed = (_: string): boolean => true) {
@@ -24,7 +25,7 @@ function fakeLoopback(allowed = (_: string): boolean => true) {
 t.test('a cluster claims free loopback ranges and keeps them across restarts', async t => {
   const { taken, tryListen } = fakeLoopback()
   const claim = (name: string) => claimAddresses({ dataDir: path.join(dir, name), startAt: 0.5, tryListen })
-  const dir = t.testdir()
+  const dir = testdir(t)
   const a = await claim('a')
   t.hasStrict(a, { loopback: 'many', podOctet: 126, serviceOctet: 127, changed: false })
   t.equal(nodeAddress(a, 3), '127.126.3.1')
@@ -61,7 +62,7 @@ t.test('a cluster claims free loopback ranges and keeps them across restarts', a
 })
 
 t.test('two clusters claim different ranges on the real loopback interface', { skip: skipUnlessLinux }, async t => {
-  const dataDir = t.testdir()
+  const dataDir = testdir(t)
   // The claims use a port of their own, so that no cluster of another test can take a range while it is released.
   const port = await reservePorts()
   const tryListen = (address: string) => listenExclusively(address, port)

@@ -5,6 +5,7 @@ import { readStoredCluster } from '../../../../lib/hosts/threads/read-cluster-me
 import { StartupFailureDetector } from '../../../../lib/hosts/threads/start/startup-failures.js'
 import type { ActorFacts } from '../../../../lib/runtime/actor/index.js'
 import { WalWriter } from '../../../../lib/store/wal/index.js'
+import { testdir } from '../../../support/testdir.js'
 
 const [a, b, c, d] = ['control-0/store', 'control-1/store', 'control-2/store', 'control-3/store']
 const planned = [a, b, c, 'control-0/apiserver', 'control-0/scheduler', 'control-1/scheduler', 'root/dashboard']
@@ -107,7 +108,7 @@ t.test('a data directory records the initial store size and the members that hav
   const segment = Buffer.from(new WalWriter({ clusterId: 'old', memberId: a }).encode({}).bytes)
   const withLog = () => ({ store: { 'segment-00000001': Buffer.from(segment) } })
   const facts = (more: object) => ({ 'cluster.json': JSON.stringify({ id: 'old', ...more }) })
-  const directory = t.testdir({
+  const directory = testdir(t, {
     empty: {},
     served: facts({ stores: 1 }),
     young: { ...facts({ stores: 3, isNew: true }), marks: { 'control-1': { store: '' } } },

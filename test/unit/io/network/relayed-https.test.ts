@@ -7,6 +7,7 @@ import { Worker } from 'node:worker_threads'
 import t from 'tap'
 import { ensurePki } from '../../../../lib/hosts/threads/index.js'
 import { connectionOptionsFor } from '../../../../lib/io/network/index.js'
+import { testdir } from '../../../support/testdir.js'
 
 const server = `const { parentPort, workerData: { cert, key, answered } } = require('node:worker_threads')
   const server = require('node:https').createServer({ cert, key }, (_, response) => response.end('hello'))
@@ -14,7 +15,7 @@ const server = `const { parentPort, workerData: { cert, key, answered } } = requ
   server.listen(0, '127.0.0.1', () => parentPort.postMessage(server.address().port))`
 
 t.test('a request succeeds if the server answers the handshake before the request has its socket', async t => {
-  const { certPem: cert, keyPem: key } = ensurePki({ directory: t.testdir(), nowMs: Date.now() }).server
+  const { certPem: cert, keyPem: key } = ensurePki({ directory: testdir(t), nowMs: Date.now() }).server
   const answered = new Int32Array(new SharedArrayBuffer(4))
   const worker = new Worker(server, { eval: true, execArgv: [], workerData: { cert, key, answered } })
   t.teardown(() => worker.terminate())

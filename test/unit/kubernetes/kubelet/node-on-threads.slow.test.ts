@@ -13,6 +13,7 @@ import type { Container, Pod } from '../../../../lib/kubernetes/kinds/index.js'
 import { ask, type Context, type Flow, open, type Ref } from '../../../../lib/runtime/actor/index.js'
 import { skipUnlessLoopbackRange } from '../../../support/prerequisites.js'
 import { reserveAddresses, reservePorts } from '../../../support/reservations.js'
+import { testdir } from '../../../support/testdir.js'
 import type { TestDriverProtocol } from './actor-catalog.js'
 
 const claimed = await reserveAddresses()
@@ -158,7 +159,7 @@ const fetchText = (host: string, port: number, path: string): Promise<string> =>
 const skip = skipUnlessLoopbackRange
 
 t.test('a node runs pods on real worker threads', { skip }, async t => {
-  const node = await TestNode.start(t.testdir())
+  const node = await TestNode.start(testdir(t))
   t.teardown(() => node.runtime.stop())
 
   const hostPort = await reservePorts()

@@ -10,6 +10,7 @@ import t from 'tap'
 import { ensurePki } from '../../../../lib/hosts/threads/index.js'
 import { skipUnlessLoopbackRange } from '../../../support/prerequisites.js'
 import { reserveAddresses } from '../../../support/reservations.js'
+import { testdir } from '../../../support/testdir.js'
 import { PortHarness } from '../../io/port-harness.js'
 
 const claimed = await reserveAddresses()
@@ -201,7 +202,7 @@ t.test(
     const until = async (condition: () => boolean): Promise<void> => {
       for (const untilMs = performance.now() + 60_000; !condition() && performance.now() < untilMs;) await sleep(5)
     }
-    const { server } = await ensurePki({ directory: t.testdir(), nowMs: Date.now() })
+    const { server } = await ensurePki({ directory: testdir(t), nowMs: Date.now() })
     const { moved } = await harness.askOrThrow<typeof routed>('route', {
       address,
       hosts,

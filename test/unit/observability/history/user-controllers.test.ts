@@ -7,11 +7,12 @@ import { reconcilerOf } from '../../../../actors/reconciler.js'
 import { resources } from '../../../../lib/kubernetes/client/index.js'
 import { compile, importCompiled } from '../../../../lib/tools/user-actors/node/index.js'
 import { inDefault } from '../../../simulation/simulated-cluster.js'
+import { testdir } from '../../../support/testdir.js'
 import { apps, WorkloadCluster } from './workload-cluster.js'
 
 /** Starts a cluster with this controller, as `kabuki controller add` would. */
 async function startWith(t, name, source, watched) {
-  const file = path.join(t.testdir({ 'controller.ts': source }), 'controller.ts')
+  const file = path.join(testdir(t, { 'controller.ts': source }), 'controller.ts')
   const actor = reconcilerOf(await importCompiled(compile(file)))
   const cluster = new WorkloadCluster({ nodes: 0 })
   const subjects = [{ kind: 'User', name: `kabuki:controller-${name}` }]

@@ -5,12 +5,13 @@ import * as path from 'node:path'
 import t from 'tap'
 import { cacheFolder } from '../../../../lib/runtime/platform/index.js'
 import { skipUnlessFileModes } from '../../../support/prerequisites.js'
+import { testdir } from '../../../support/testdir.js'
 
 t.test(
   'the cache is in the home directory, or else in a private temporary one',
   { skip: skipUnlessFileModes },
   async t => {
-    const root = t.testdir({ home: {}, blocked: { '.cache': 'a file' }, tmp: {} })
+    const root = testdir(t, { home: {}, blocked: { '.cache': 'a file' }, tmp: {} })
     const { env } = process
     const previous = env.TMPDIR
     t.teardown(() => void (previous === undefined ? delete env.TMPDIR : Object.assign(env, { TMPDIR: previous })))

@@ -3,10 +3,11 @@ import { Script } from 'node:vm'
 import t from 'tap'
 import { readCodeCache, saveCodeCache } from '../../../../lib/runtime/platform/code-cache.js'
 import { skipUnlessRoot } from '../../../support/root.js'
+import { testdir } from '../../../support/testdir.js'
 
 const script = new Script('1')
 function useNewFolder(t): string {
-  t.intercept(process, 'env', { value: { ...process.env, XDG_CACHE_HOME: t.testdir() } })
+  t.intercept(process, 'env', { value: { ...process.env, XDG_CACHE_HOME: testdir(t) } })
   return `${t.testdirName}/kabuki/code`
 }
 

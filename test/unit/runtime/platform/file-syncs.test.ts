@@ -5,6 +5,7 @@ import * as path from 'node:path'
 import { Worker } from 'node:worker_threads'
 import t from 'tap'
 import { skipSyncsIn } from '../../../../lib/runtime/platform/index.js'
+import { testdir } from '../../../support/testdir.js'
 
 /** Writes a journal in a new thread, and counts the calls that sync. */
 async function countSyncs(directory: string): Promise<number> {
@@ -27,7 +28,7 @@ async function countSyncs(directory: string): Promise<number> {
 t.test(
   'threads skip syncs only in the chosen directory, and acknowledged writes survive a simulated power loss',
   async t => {
-    const directory = path.join(t.testdir({ data: {} }), 'data')
+    const directory = path.join(testdir(t, { data: {} }), 'data')
     const restore = skipSyncsIn(directory)
     t.equal(await countSyncs(path.join(directory, 'store')), 0)
     t.ok((await countSyncs(`${directory}-lasting`)) > 0)

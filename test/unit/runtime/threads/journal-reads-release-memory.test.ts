@@ -2,6 +2,7 @@
 
 import { execFileSync } from 'node:child_process'
 import t from 'tap'
+import { testdir } from '../../../support/testdir.js'
 
 const segmentBytes = 24 << 20
 const journalUrl = new URL('../../../../lib/runtime/threads/disk/journal.js', import.meta.url)
@@ -16,7 +17,7 @@ const program = `const { Journal } = await import(${JSON.stringify(journalUrl)})
   console.log(JSON.stringify({ reads, keptBytes: process.memoryUsage.rss() - before }))`
 
 t.test('the memory for reading a journal segment is returned to the operating system', async t => {
-  const directory = t.testdir({ 'segment-00000001': Buffer.alloc(segmentBytes, 7) })
+  const directory = testdir(t, { 'segment-00000001': Buffer.alloc(segmentBytes, 7) })
   const output = execFileSync(process.execPath, ['--expose-gc', '--input-type=module', '-e', program, directory], {
     env: {}
   })

@@ -4,6 +4,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
 import { LogFile } from '../../../../lib/runtime/threads/log-file.js'
+import { testdir } from '../../../support/testdir.js'
 
 /** Writes a line of 1 MiB for each letter. */
 function write(log: LogFile, letters: string): void {
@@ -14,7 +15,7 @@ function write(log: LogFile, letters: string): void {
 }
 
 t.test('a full log is rotated', async t => {
-  const folder = t.testdir()
+  const folder = testdir(t)
   const file = path.join(folder, 'store.log')
   const lettersIn = (name: string): string => fs.readFileSync(path.join(folder, name), 'utf8').replace(/\s+/g, '')
   const files = () => Object.fromEntries(fs.readdirSync(folder).map(name => [name, lettersIn(name)]))

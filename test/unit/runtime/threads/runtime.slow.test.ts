@@ -13,6 +13,7 @@ import {
   noFaults,
   type RuntimeOptions
 } from '../../../../lib/runtime/threads/index.js'
+import { testdir } from '../../../support/testdir.js'
 import { hoursAhead } from '../actor/fault-cases.js'
 import { linesOf, loggedTexts, play, playAndFlush } from '../actor/harness.js'
 import type { MisbehavingProtocol } from './actor-catalog.js'
@@ -280,7 +281,7 @@ test('a thread that has fallen behind reads the replies that have arrived before
   await h.start(a, 'trouble')
   await h.start(b)
   const sender = a as Ref<MisbehavingProtocol>
-  const directory = t.testdir()
+  const directory = testdir(t)
   await h.runtime.call(sender, timeoutMs, 'flood', { to: b, asks: 1, tells: 0, timeoutMs })
   await h.until('the link is established', async () => {
     const outcomes = await h.runtime.call(sender, timeoutMs, 'tally')

@@ -7,6 +7,7 @@ import * as path from 'node:path'
 import t from 'tap'
 import { ensurePki } from '../../../../lib/hosts/threads/pki/pki.js'
 import { skipUnlessLong } from '../../../support/long.js'
+import { testdir } from '../../../support/testdir.js'
 import { findProgram } from './find-etcd-binaries.js'
 import { eventLinesOf, mustSucceed, put, write } from './harness.js'
 import { findEtcd, RealEtcd } from './real-etcd.js'
@@ -70,7 +71,7 @@ t.test('a restored etcd is used again, and a new watch reaches its lower revisio
 })
 
 t.test("the etcd user needs only read and write access to the cluster's prefix", options, async t => {
-  const directory = t.testdir()
+  const directory = testdir(t)
   const pki = await ensurePki({ directory: path.join(directory, 'pki'), hosts: ['127.0.0.1'], nowMs: Date.now() })
   const file = (name: string, pem: string): string => {
     writeFileSync(path.join(directory, name), pem)

@@ -13,6 +13,7 @@ import {
 } from '../../../../lib/testing/explore/analysis/index.js'
 import { CoverageCollector } from '../../../../lib/testing/explore/runner/coverage/coverage-collector.js'
 import { terminate } from '../../../../lib/testing/index.js'
+import { testdir } from '../../../support/testdir.js'
 import { countersAfterReturn, countersAfterSignal, goModule, metadataFile } from './go-coverage-fixture.js'
 
 const metadata = parseGoMetadata(metadataFile)
@@ -21,7 +22,7 @@ const started = { [`covmeta.${hash}`]: metadataFile }
 const countersName = `covcounters.${hash}.1.1`
 
 t.test('the counters of all processes are merged into one file, and reported without generated code', async t => {
-  const out = t.testdir({ ...goModule, ...started, coverage: { [countersName]: 'outdated' } })
+  const out = testdir(t, { ...goModule, ...started, coverage: { [countersName]: 'outdated' } })
   const collector = new CoverageCollector()
   for (const counters of [countersAfterReturn, countersAfterSignal]) {
     writeFileSync(join(out, countersName), counters)
@@ -66,7 +67,7 @@ t.test('a damaged file gives a notice instead of a figure', async t => {
   t.throws(() => parseGoMetadata(metadataFile.subarray(0, -1)), /incomplete/)
   t.throws(() => parseGoMetadata(countersAfterReturn), /not known/)
   const [collector, notices] = [new CoverageCollector(), [] as string[]]
-  collector.collect(t.testdir({ ...started, [countersName]: countersAfterReturn.subarray(0, -1) }))
+  collector.collect(testdir(t, { ...started, [countersName]: countersAfterReturn.subarray(0, -1) }))
   t.equal(
     collector.finish({ program: '' }, text => notices.push(text)),
     undefined
@@ -87,7 +88,7 @@ t.test('a path marks a file as generated only if its source is missing', async t
 })
 
 t.test('only an instrumented operator is asked to exit, until it has ignored that three times', async t => {
-  const folder = t.testdir({ plain: {}, started })
+  const folder = testdir(t, { plain: {}, started })
   const [collector, asked, notices] = [new CoverageCollector(), [] as string[], [] as string[]]
   for (const name of ['plain', ...Array<string>(5).fill('started')]) {
     const ignore = async (): Promise<boolean> => {

@@ -6,6 +6,7 @@ import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { isLong } from '../../../support/long.js'
+import { testdir } from '../../../support/testdir.js'
 
 const command = fileURLToPath(new URL('../../../../bundle/kabuki.js', import.meta.url))
 const histories = fileURLToPath(new URL('../../../../../test/unit/tools/checkers/histories/', import.meta.url))
@@ -77,7 +78,7 @@ t.test('files with Windows encodings are accepted, and control characters are es
 })
 
 t.test('a history from standard input can be reported as JSON, as HTML and as a trace', async t => {
-  const reportPath = path.join(t.testdir(), 'page.html')
+  const reportPath = path.join(testdir(t), 'page.html')
   const trace = path.join(path.dirname(reportPath), 'history.trace')
   const input = readFileSync(path.join(histories, 'store-stale-read-paused.jsonl'), 'utf8')
   const { status, stdout } = check(['-', '-o', 'json', '--html', reportPath, '--trace', trace], input)

@@ -6,6 +6,7 @@ import * as fc from 'fast-check'
 import t from 'tap'
 import { findingId, formatAcceptLines, parseAcceptFile } from '../../../../lib/tools/findings/index.js'
 import { addToAcceptFile, readAcceptFile } from '../../../../lib/tools/findings/node/index.js'
+import { testdir } from '../../../support/testdir.js'
 
 t.test('any finding is read back from an accept file as exactly its id', async t => {
   const text = fc.string({ unit: fc.constantFrom(...'aü /:#,;"\'\n\r\u2028😀'), maxLength: 300, size: 'max' })
@@ -17,7 +18,7 @@ t.test('any finding is read back from an accept file as exactly its id', async t
 })
 
 t.test('--write-accept keeps the ids and comments of its file, and leaves another kind of file alone', async t => {
-  const folder = t.testdir({ known: Buffer.from('\ufeff# Ours\r\nold # why', 'utf16le'), 'app.yaml': 'kind: Pod' })
+  const folder = testdir(t, { known: Buffer.from('\ufeff# Ours\r\nold # why', 'utf16le'), 'app.yaml': 'kind: Pod' })
   const findings = ['old', 'new'].map(id => ({ id, title: 'It broke.' }))
   t.strictSame(
     ['known', 'known', 'fresh'].map(name => addToAcceptFile(join(folder, name), findings)),

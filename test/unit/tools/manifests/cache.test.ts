@@ -4,9 +4,10 @@ import { utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { ManifestReader } from '../../../../lib/tools/manifests/node/index.js'
+import { testdir } from '../../../support/testdir.js'
 
 t.test('each read of a large manifest returns a separate copy of its current content', async t => {
-  const file = join(t.testdir(), 'large.yaml')
+  const file = join(testdir(t), 'large.yaml')
   for (const name of ['a', 'a', 'b', 'a']) {
     // The size and the modification time never change.
     writeFileSync(

@@ -8,6 +8,7 @@ import { holdsManifests, readApplication, readExperimentFile } from '../../../..
 import { readObjects } from '../../../../lib/tools/dashboard/manifests/apply.js'
 import { ObjectLimit, parseManifests } from '../../../../lib/tools/manifests/index.js'
 import { ManifestReader } from '../../../../lib/tools/manifests/node/index.js'
+import { testdir } from '../../../support/testdir.js'
 
 const object = '{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a"}, "spec": {"items": [{"metadata": {}}]}}'
 const broken = '{"a": @}'
@@ -38,7 +39,7 @@ t.test('the items of an object that is not a List do not count', async t => {
 t.test('each command applies its limit to all files together', async t => {
   const files = { 'a.yaml': formats.documents(copies(600)), 'b.yaml': formats.documents([...copies(401), broken]) }
   const large = formats['a JSON array']([...copies(1001), broken])
-  const folder = t.testdir({
+  const folder = testdir(t, {
     app: files,
     large,
     'run.yaml': 'manifests: [app/a.yaml, app/b.yaml, large]\nsteps: [{wait: 1s}]'

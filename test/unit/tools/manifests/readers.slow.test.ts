@@ -11,6 +11,7 @@ import { readObjects } from '../../../../lib/tools/dashboard/manifests/apply.js'
 import { describeRejection, locationOf, parseManifests } from '../../../../lib/tools/manifests/index.js'
 import { ManifestReader } from '../../../../lib/tools/manifests/node/index.js'
 import { skipUnlessUnixShell } from '../../../support/prerequisites.js'
+import { testdir } from '../../../support/testdir.js'
 import { inputFiles, inputs } from './inputs.js'
 import { skipWithoutTools, withTools } from './tools.js'
 
@@ -37,7 +38,7 @@ t.test(
   'every command reads the same inputs, and names the cause and the line of a mistake',
   { skip: skipWithoutTools },
   async t => {
-    const folder = t.testdir(inputFiles())
+    const folder = testdir(t, inputFiles())
     for (const [name, { content, hasTools = false, error }] of Object.entries(inputs)) {
       for (const [command, read] of Object.entries(commands)) {
         const attempt = () => withTools(hasTools, () => read(join(folder, name)))
@@ -65,7 +66,7 @@ t.test('a chart gets its values and namespace, and is rendered once', { skip: sk
     'main.yaml': configMap('{{ .Values.name }}-{{ .Release.Namespace }}'),
     'hooks.yaml': hooks.join('---\n')
   }
-  const folder = t.testdir({
+  const folder = testdir(t, {
     chart: { 'Chart.yaml': 'apiVersion: v2\nname: shop\nversion: 1.0.0', templates },
     'prod.yaml': 'name: prod'
   })
@@ -112,7 +113,7 @@ t.test(
       'main.yaml': configMap(`{{ .Capabilities.KubeVersion.Minor }}${answers}`),
       'crd.yaml': definition('Templated')
     }
-    const folder = t.testdir({
+    const folder = testdir(t, {
       chart: {
         'Chart.yaml': 'apiVersion: v2\nname: shop\nversion: 1.0.0',
         templates,
@@ -135,7 +136,7 @@ t.test(
   { skip: skipWithoutTools },
   async t => {
     const plugin = `{apiVersion: a/v1, kind: P, metadata: {name: p, annotations: {config.kubernetes.io/function: "exec: {path: /bin/cat}"}}}`
-    const folder = t.testdir({
+    const folder = testdir(t, {
       base: {
         'kustomization.yaml': 'resources: [a.yaml]\nnamePrefix: my-',
         'a.yaml': `${configMap('a')}---\n${configMap('my-a')}`
@@ -153,7 +154,7 @@ t.test(
 )
 
 t.test('kustomize builds a kustomization if kubectl is missing', { skip: skipUnlessUnixShell }, async t => {
-  const folder = t.testdir({
+  const folder = testdir(t, {
     app: { 'kustomization.yaml': 'resources: []' },
     kustomize: `#!/bin/sh\necho '{apiVersion: v1, kind: ConfigMap, metadata: {name: '$1'}}'`
   })
@@ -174,7 +175,7 @@ t.test('kustomize builds a kustomization if kubectl is missing', { skip: skipUnl
 t.test('startCluster leaves out the conversion webhook that a patch adds', { skip: skipWithoutTools }, async t => {
   const crd = inputs.patched.content['p.yaml']
   const patch = `${crd}spec: {group: patched, conversion: {strategy: Webhook, webhook: {clientConfig: {url: u}}}}`
-  const folder = t.testdir({
+  const folder = testdir(t, {
     'kustomization.yaml': 'resources: [a.yaml]\npatches: [{path: p.yaml}]',
     'a.yaml': crd,
     'p.yaml': patch

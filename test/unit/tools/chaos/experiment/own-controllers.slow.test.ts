@@ -8,6 +8,7 @@ import { runSeed } from '../../../../../lib/hosts/simulator/node/study-seed.js'
 import { readSubmittedExperiment } from '../../../../../lib/tools/chaos/experiment/index.js'
 import { readExperimentFile, readStudyFile } from '../../../../../lib/tools/chaos/runner/index.js'
 import { ManifestReader } from '../../../../../lib/tools/manifests/node/index.js'
+import { testdir } from '../../../../support/testdir.js'
 
 const controllerWith = (fields = '') => `import { defineController } from 'kabuki/actors'
 export default defineController({
@@ -26,7 +27,7 @@ controllers: [sites.ts]`
 
 function write(t, text, controller = controllerWith()) {
   const crd = readFileSync('examples/explore/crd.yaml', 'utf8')
-  return path.join(t.testdir({ 'x.yaml': text, 'sites.ts': controller, 'crd.yaml': crd }), 'x.yaml')
+  return path.join(testdir(t, { 'x.yaml': text, 'sites.ts': controller, 'crd.yaml': crd }), 'x.yaml')
 }
 
 const read = file => readExperimentFile(file, new ManifestReader())

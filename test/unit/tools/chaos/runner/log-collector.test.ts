@@ -4,10 +4,11 @@ import { renameSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { LogCollector } from '../../../../../lib/tools/chaos/runner/log-collector.js'
+import { testdir } from '../../../../support/testdir.js'
 
 t.test("a log is kept once, although a kubelet renames its pod's folder before it deletes it", async t => {
   const logs = { 'db_0_id.log': '{"atMs":0,"text":"hello","whole":true}\n' }
-  const dataDir = t.testdir({ disks: { 'worker-1': { pods: { uid: { logs } } } } })
+  const dataDir = testdir(t, { disks: { 'worker-1': { pods: { uid: { logs } } } } })
   const collector = new LogCollector(dataDir)
   await collector.read().next()
   renameSync(join(dataDir, 'disks/worker-1/pods/uid'), join(dataDir, 'disks/worker-1/pods/removed-1'))

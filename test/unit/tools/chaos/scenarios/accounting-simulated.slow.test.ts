@@ -1,6 +1,7 @@
 // Runs applications with untested and broken parts in the simulator, and checks that each object is accounted for.
 
 import t from 'tap'
+import { testdir } from '../../../../support/testdir.js'
 import { deployment, listOf, service } from './manifests.js'
 import { simulate } from './simulate.js'
 
@@ -42,7 +43,7 @@ t.test('each broken object is a finding, and the scenarios still run for the oth
     cronJob('nightly', missingKey),
     job('migrate', missingKey, { 'helm.sh/hook': 'post-install' })
   )
-  const report = await simulate(t.testdir(), text, ['pod-dies'])
+  const report = await simulate(testdir(t), text, ['pod-dies'])
   t.strictSame(idsOf(report.findings), [
     'cannot-start:cronjob/nightly',
     'cannot-start:deployment/stuck',
@@ -69,7 +70,7 @@ t.test('an untested part leaves no verdict until its id is accepted', async t =>
     { apiVersion: 'postgresql.cnpg.io/v1', kind: 'Cluster', metadata: { name: 'db' }, spec: { instances: 3 } },
     { apiVersion: 'monitoring.coreos.com/v1', kind: 'ServiceMonitor', metadata: { name: 'web' }, spec: {} }
   )
-  const report = await simulate(t.testdir(), text, ['rollout'])
+  const report = await simulate(testdir(t), text, ['rollout'])
   const untested = ['cluster/db', 'deployment/idle', 'httproute/front', 'service/udp', 'statefulset/manual']
   const acceptedIds = untested.map(object => `untested:${object}`)
   t.strictSame([report.result, idsOf(report.untested)], ['error', acceptedIds])
@@ -81,13 +82,13 @@ t.test('an untested part leaves no verdict until its id is accepted', async t =>
     'job/once': 'exercised',
     'servicemonitor/web': 'left-out'
   })
-  const accepted = await simulate(t.testdir(), text, ['rollout'], { acceptedIds })
+  const accepted = await simulate(testdir(t), text, ['rollout'], { acceptedIds })
   t.strictSame([accepted.result, idsOf(accepted.accepted)], ['passed', acceptedIds])
 })
 
 t.test('a custom workload runs as a Deployment, and gets no patch', async t => {
   const rollout = { ...deployment('shop'), apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' }
-  const report = await simulate(t.testdir(), listOf(rollout, service('shop')), ['pod-dies'])
+  const report = await simulate(testdir(t), listOf(rollout, service('shop')), ['pod-dies'])
   t.strictSame(idsOf(report.findings), ['one-replica:deployment/shop'])
   t.equal(report.patches, undefined)
   t.equal(statusesOf(report)['rollout/shop'], 'exercised')
@@ -101,7 +102,7 @@ t.test('a drain loses the data of a database in an emptyDir, but not that of a c
       container: { image, volumeMounts: [{ name: 'v', mountPath }] }
     })
   const text = listOf(store('db', 'postgres:17', '/var/lib/postgresql/data'), store('carts', 'redis', '/data'))
-  const report = await simulate(t.testdir(), text, ['drain'], { triesPatches: false })
+  const report = await simulate(testdir(t), text, ['drain'], { triesPatches: false })
   t.strictSame(idsOf(report.findings), ['loses-data:deployment/db'])
   t.match(report.findings[0].title, /rests on a guess/)
   t.match(report.assumptions.join('\n'), /deployment\/carts is disposable/)
@@ -112,7 +113,7 @@ t.test(
   async t => {
     const hook = job('check', {}, { 'helm.sh/hook': 'post-install', 'helm.sh/hook-delete-policy': 'hook-succeeded' })
     const text = listOf(deployment('agent', { kind: 'DaemonSet' }), hook)
-    const report = await simulate(t.testdir(), text, ['pod-dies', 'node-lost'])
+    const report = await simulate(testdir(t), text, ['pod-dies', 'node-lost'])
     t.strictSame([report.errors, report.scenarios.map(({ name }) => name)], [[], ['pod-dies']])
     t.hasStrict(statusesOf(report), { 'job/check': 'exercised' })
   }
@@ -120,7 +121,7 @@ t.test(
 
 t.test('a Service is called during the faults, whatever its port is named', async t => {
   const text = listOf(deployment('web'), serviceWith('web', { ports: [{ name: 'metrics-api', port: 80 }] }))
-  const report = await simulate(t.testdir(), text, ['pod-dies'], { triesPatches: false })
+  const report = await simulate(testdir(t), text, ['pod-dies'], { triesPatches: false })
   t.strictSame(idsOf(report.findings), ['one-replica:deployment/web'])
 })
 
@@ -130,7 +131,7 @@ t.test(
     const probed = (name, ...command) =>
       deployment(name, { container: { livenessProbe: { exec: { command }, periodSeconds: 1, failureThreshold: 1 } } })
     const run = workload =>
-      simulate(t.testdir(), listOf(workload), ['pod-dies'], { triesPatches: false, listenAfterMs: 10_000 })
+      simulate(testdir(t), listOf(workload), ['pod-dies'], { triesPatches: false, listenAfterMs: 10_000 })
     const reading = await run(probed('reading', 'cat', '/etc/hostname'))
     t.equal(reading.result, 'passed')
     t.match(reading.assumptions.join('\n'), /probe commands of deployment\/reading did not run/)

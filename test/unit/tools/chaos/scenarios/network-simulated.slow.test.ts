@@ -1,10 +1,11 @@
 // Runs applications with routes and dependencies in the simulator.
 
 import t from 'tap'
+import { testdir } from '../../../../support/testdir.js'
 import { deployment, listOf, service } from './manifests.js'
 import { simulate } from './simulate.js'
 
-const run = (t, ...objects) => simulate(t.testdir(), listOf(...objects), ['pod-dies'], { triesPatches: false })
+const run = (t, ...objects) => simulate(testdir(t), listOf(...objects), ['pod-dies'], { triesPatches: false })
 const idsOf = ({ objects }) => objects.flatMap(({ ids }) => ids).sort()
 const app = (name, spec = {}) => [
   deployment(name, { replicas: 2 }),
@@ -116,7 +117,7 @@ t.test('each Service that a pod names is called from that pod', async t => {
 
 t.test('a load balancer leaves a node whose pod is terminating, so a sound rollout loses no call', async t => {
   const text = listOf(...app('web', { type: 'LoadBalancer', externalTrafficPolicy: 'Local' }))
-  const report = await simulate(t.testdir(), text, ['rollout'], { triesPatches: false })
+  const report = await simulate(testdir(t), text, ['rollout'], { triesPatches: false })
   t.strictSame([report.errors, report.findings], [[], []])
   t.match(report.assumptions.join('\n'), /load balancer of service\/web follows pods at once/)
 })
@@ -124,7 +125,7 @@ t.test('a load balancer leaves a node whose pod is terminating, so a sound rollo
 t.test('after a restart of all machines, a stale status does not count as a recovery', async t => {
   const container = { readinessProbe: { tcpSocket: { port: 80 }, periodSeconds: 10 } }
   const text = listOf(deployment('web', { replicas: 2, container }), service('web'))
-  const report = await simulate(t.testdir(), text, ['restart-all'], { triesPatches: false })
+  const report = await simulate(testdir(t), text, ['restart-all'], { triesPatches: false })
   t.strictSame([report.errors, report.findings], [[], []])
   t.match(report.scenarios[0].report.diagnosis, { unreadyWorkloads: { length: 0 } })
 })

@@ -4,6 +4,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { isLong, skipUnlessLong } from '../../../../support/long.js'
+import { testdir } from '../../../../support/testdir.js'
 import { simulate } from './simulate.js'
 
 // All outages together take minutes, which is longer than tap allows a file that is run directly.
@@ -33,7 +34,7 @@ t.test('the table lists every example, and each credits its report', async t => 
 for (const [name, scenario, cause, hasPatch] of rows.filter(([, , cause]) => cause !== 'not found'))
   t.test(`${scenario} finds ${cause} in ${name}`, { skip: !quick.includes(name) && skipUnlessLong }, async t => {
     const find = async (file, options) =>
-      (await simulate(t.testdir(), read(file), [scenario], options)).findings.find(({ id }) =>
+      (await simulate(testdir(t), read(file), [scenario], options)).findings.find(({ id }) =>
         id.startsWith(`${cause}:`)
       )
     t.equal((await find(`${name}.yaml`)).patch?.isOffered === true, hasPatch === 'yes')

@@ -12,6 +12,7 @@ import {
   proposePatches,
   scenarios
 } from '../../../../../lib/tools/chaos/scenarios/index.js'
+import { testdir } from '../../../../support/testdir.js'
 import { deployment, listOf, service } from './manifests.js'
 
 const cause = (id, name = 'web', more = {}) => ({
@@ -147,7 +148,7 @@ t.test('kustomize builds the manifests that were tried', async t => {
   const { items } = JSON.parse(text)
   const patches = proposePatches(causes, items)
   t.equal(patches.length, causes.length)
-  const folder = t.testdir({
+  const folder = testdir(t, {
     'app.json': text,
     'kustomization.yaml': 'resources: [app.json]\ncomponents: [fixes]',
     fixes: Object.fromEntries(formatComponent(patches, items))

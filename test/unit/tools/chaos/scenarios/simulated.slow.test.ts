@@ -1,6 +1,7 @@
 // Runs the standard scenarios in the simulator, on applications that need more than their own manifests.
 
 import t from 'tap'
+import { testdir } from '../../../../support/testdir.js'
 import { deployment, listOf, service } from './manifests.js'
 import { simulate } from './simulate.js'
 
@@ -22,10 +23,10 @@ t.test('what lives elsewhere is supplied, or else every reason is named', async 
     }),
     deployment('disk', { pod: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'shared' } }] } })
   )
-  const supplied = await simulate(t.testdir(), text, ['pod-dies'])
+  const supplied = await simulate(testdir(t), text, ['pod-dies'])
   t.strictSame([supplied.result, supplied.errors], ['passed', []])
   t.match(supplied.assumptions.join(' '), /cpu=80.*pool=big.*serviceaccount\/cloud/)
-  const report = await simulate(t.testdir(), text, ['pod-dies'], { hasPlaceholders: false })
+  const report = await simulate(testdir(t), text, ['pod-dies'], { hasPlaceholders: false })
   for (const reason of [/account: .*cloud/, /env: .*login/, /files: .*settings/, /pool: .*selector/, /disk: .*shared/])
     t.match(evidenceOf(report), reason)
 })
@@ -37,7 +38,7 @@ t.test('a simulated kubelet rejects what a real one rejects without running the 
     deployment('root', { pod: { securityContext: { runAsNonRoot: true, runAsUser: 0 } } }),
     deployment('port', { container: { readinessProbe: { httpGet: { port: 'http' } } } })
   )
-  const report = await simulate(t.testdir(), text, [])
+  const report = await simulate(testdir(t), text, [])
   for (const reason of [/key: .*find key word/, /root: .*non-root/, /port: .*parsing "http"/])
     t.match(evidenceOf(report), reason)
   t.strictSame([report.result, report.errors], ['failed', []])
@@ -47,7 +48,7 @@ t.test(
   'a lost node costs a single replica almost six minutes, and a StatefulSet without a Service never returns',
   async t => {
     const text = listOf(deployment('web'), service('web'), deployment('worker', { kind: 'StatefulSet' }))
-    const report = await simulate(t.testdir(), text, ['node-lost'])
+    const report = await simulate(testdir(t), text, ['node-lost'])
     t.strictSame(idsOf(report), ['never-recovers:statefulset/worker', 'one-replica:deployment/web'])
     t.match(report.findings.find(({ object }) => object === 'deployment/web').patch, {
       isOffered: true,
@@ -64,7 +65,7 @@ t.test(
 )
 
 t.test('an upgrade needs a budget, and one seed always gives the same report', async t => {
-  const [folder, text] = [t.testdir(), listOf(deployment('web', { replicas: 2 }), service('web'))]
+  const [folder, text] = [testdir(t), listOf(deployment('web', { replicas: 2 }), service('web'))]
   const run = () => simulate(folder, text, ['upgrade'], { listenAfterMs: 20_000, triesPatches: false })
   const report = await run()
   t.strictSame(idsOf(report), ['no-budget:deployment/web'])
@@ -73,7 +74,7 @@ t.test('an upgrade needs a budget, and one seed always gives the same report', a
 
 t.test('a patch that keeps the application from starting is not offered', async t => {
   const quota = { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'pods' }, spec: { hard: { pods: 1 } } }
-  const report = await simulate(t.testdir(), listOf(quota, deployment('web'), service('web')), ['pod-dies'])
+  const report = await simulate(testdir(t), listOf(quota, deployment('web'), service('web')), ['pod-dies'])
   t.match(report.findings, [{ patch: { isOffered: false, result: /did not start/ } }])
   t.equal(report.patches, undefined)
 })
@@ -85,7 +86,7 @@ t.test('a drain never ends if its pods tolerate the cordon and return', async t 
     terminationGracePeriodSeconds: 30
   }
   const text = listOf(deployment('web', { pod, container: { lifecycle: { preStop: { sleep: { seconds: 10 } } } } }))
-  t.strictSame(idsOf(await simulate(t.testdir(), text, ['drain'])), ['drain-stuck:deployment/web'])
+  t.strictSame(idsOf(await simulate(testdir(t), text, ['drain'])), ['drain-stuck:deployment/web'])
 })
 
 t.test("an unrelated workload changes no other workload's findings", async t => {
@@ -104,7 +105,7 @@ t.test("an unrelated workload changes no other workload's findings", async t => 
     lifecycle: { preStop: { sleep: { seconds: 10 } } }
   }
   const report = await simulate(
-    t.testdir(),
+    testdir(t),
     listOf(deployment('aa', { replicas: 4, container }), ...own),
     ['upgrade', 'node-lost'],
     {

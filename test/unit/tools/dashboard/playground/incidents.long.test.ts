@@ -3,6 +3,7 @@
 import t from 'tap'
 import { playgroundSite, serveSite } from '../../../../../bin/commands/playground/static-site.js'
 import { prepareRun } from '../../../../../bin/commands/playground/study-run.js'
+import { testdir } from '../../../../support/testdir.js'
 import { incidents } from '../../chaos/incidents.js'
 import { openChromium, unlessChromium } from '../browser.js'
 
@@ -140,7 +141,7 @@ cluster: { nodes: 0 }
 vary: { cluster.stores: [3, 5] }
 steps: [{ fault: { action: kill, targets: [store:leader], power: true } }, { wait: 5s }]
 `
-  const run = await prepareRun(`${t.testdir({ 'study.yaml': study })}/study.yaml`, { variant: 2, seed: 5 })
+  const run = await prepareRun(`${testdir(t, { 'study.yaml': study })}/study.yaml`, { variant: 2, seed: 5 })
   const site = new Map([...playgroundSite(), ['experiment.json', { text: JSON.stringify(run) }]])
   const { page, errors, url } = await openPage(t, site)
   await page.goto(`${url}#experiment=${encodeURIComponent(run.name)}&view=raft`)

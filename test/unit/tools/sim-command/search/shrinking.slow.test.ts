@@ -7,6 +7,7 @@ import { apiGuarantees, checkHistory, decodeHistory } from '../../../../../lib/t
 import { writeFailureFiles } from '../../../../../lib/tools/sim-command/search/failure-files.js'
 import { shrinkWorkloadFailure } from '../../../../../lib/tools/sim-command/search/shrink-runner.js'
 import { isFailing, replayCommandOf, type SeedResponse } from '../../../../../lib/tools/sim-command/workloads/index.js'
+import { testdir } from '../../../../support/testdir.js'
 import { inlineRunner } from './inline-runner.js'
 
 const module = new URL('./flawed-seed.js', import.meta.url).href
@@ -83,7 +84,7 @@ t.test(
     t.equal(result.violations[0]?.guarantee, apiGuarantees.agreement, 'lists and watches disagree with the planted UID')
     t.equal(result.api, undefined, 'the history is returned only on request')
     const minimized = await shrinkWorkloadFailure(inlineRunner, flawed, { case: original, result }, 0, () => undefined)
-    const files = writeFailureFiles(t.testdir(), minimized.case, minimized.finalResult)
+    const files = writeFailureFiles(testdir(t), minimized.case, minimized.finalResult)
     t.strictSame(
       files.map(name => name.slice(name.lastIndexOf('.'))),
       ['.json', '.jsonl', '.html']
