@@ -8,6 +8,8 @@ import { skipUnlessUnixShell } from '../prerequisites.js'
 import { testdir } from '../testdir.js'
 import { testRoot } from './test-files.js'
 
+t.setTimeout(600_000)
+
 const runner = fileURLToPath(new URL('main.js', import.meta.url))
 const env = { ...process.env, CI: '', INIT_CWD: process.cwd() }
 const run = (args: string[], variables = {}) =>
@@ -63,6 +65,24 @@ t.test("a file's timeout does not apply to the later files of its suite", async 
   const { status, stdout } = spawnSync(process.execPath, [join(dirname(runner), 'suite.js')], {
     encoding: 'utf8',
     env: { ...env, TEST_FILES: JSON.stringify(files) }
+  })
+  t.equal(status, 0, 'the suite passes', { stdout })
+})
+
+t.test('the time limit applies to each file of a suite, and not to their sum', async t => {
+  // Together, the files outlast tap's timeout and the further 30 s after which the runner kills the process.
+  const names = Array.from({ length: 24 }, (_, index) => `${index}.mjs`)
+  const waits = withTap("t.test('a', () => new Promise(resolve => setTimeout(resolve, 2000)))")
+  const folder = testdir(t, Object.fromEntries(names.map(name => [name, waits])))
+  const files = names.map(name => relative(fileURLToPath(testRoot), join(folder, name)).replaceAll('\\', '/'))
+  const script = `import { Report } from '${import.meta.resolve('./report.js')}'
+    import { runSuites } from '${import.meta.resolve('./run-suites.js')}'
+    const report = new Report()
+    await runSuites([{ files: ${JSON.stringify(files)} }], report)
+    process.exitCode = report.finish() ? 0 : 1`
+  const { status, stdout } = spawnSync(process.execPath, ['--input-type=module', '-e', script], {
+    encoding: 'utf8',
+    env: { ...env, TAP_TIMEOUT: '15' }
   })
   t.equal(status, 0, 'the suite passes', { stdout })
 })

@@ -16,6 +16,7 @@ import { testRoot } from './test-files.js'
 const processesMax = 12
 /** More processes run than the machine has cores, because tests that start clusters wait for a third of the time. */
 const concurrency = Math.min(processesMax, availableParallelism() + 3)
+/** Each file gets this time, also in a shared process. */
 const timeoutS = Number(process.env.TAP_TIMEOUT ?? 1200)
 /** tap ends a test that times out, unless the test never yields or leaves a handle open. */
 const killDelayS = 30
@@ -49,14 +50,7 @@ function start({ files, isSingleThreaded }: Suite): ChildProcess {
   const script = files.length > 1 ? suiteScript : resolve(fileURLToPath(testRoot), files[0])
   const options = files.length > 1 ? ['--disable-warning=KabukiWarning'] : []
   if (isSingleThreaded) options.push(...singleThreadedOptions)
-  const timeout = timeoutS === 0 ? undefined : (timeoutS + killDelayS) * 1000
-  return spawn(process.execPath, [...options, script], {
-    cwd: checkout,
-    env,
-    stdio: ['ignore', 'pipe', 'inherit'],
-    timeout,
-    killSignal: 'SIGKILL'
-  })
+  return spawn(process.execPath, [...options, script], { cwd: checkout, env, stdio: ['ignore', 'pipe', 'inherit'] })
 }
 
 async function runSuite(suite: Suite, report: Report): Promise<void> {
@@ -66,15 +60,18 @@ async function runSuite(suite: Suite, report: Report): Promise<void> {
   const output = new TapOutput()
   const child = start(suite)
   running.add(child)
+  const deadline = timeoutS === 0 ? undefined : setTimeout(() => child.kill('SIGKILL'), (timeoutS + killDelayS) * 1000)
   const lines = createInterface({ input: child.stdout })
   const closed = once(lines, 'close')
   lines.on('line', line => {
     const result = output.read(line)
-    if (isShared && result !== undefined && unfinished.delete(result.name))
-      report.printFile(result.name, result.isOk, result.timeMs)
+    if (!isShared || result === undefined || !unfinished.delete(result.name)) return
+    report.printFile(result.name, result.isOk, result.timeMs)
+    deadline?.refresh()
   })
   const [code, signal] = await once(child, 'exit')
   running.delete(child)
+  clearTimeout(deadline)
   await Promise.race([closed, sleep(outputDelayMs, undefined, { ref: false })])
   child.stdout.destroy()
 

@@ -7,7 +7,10 @@ import t from 'tap'
 
 const files: readonly string[] = JSON.parse(process.env.TEST_FILES ?? '[]')
 const { test, after, teardown, testdir, setTimeout } = t
-for (const file of files)
+const timeoutMs = t.options.timeout ?? 0
+for (const file of files) {
+  // The root's timeout starts again, so it does not depend on the number of files.
+  t.setTimeout(timeoutMs)
   await test(file, async subtest => {
     t.test = (...args) => subtest.test(...args)
     t.after = (...args) => subtest.after(...args)
@@ -17,3 +20,4 @@ for (const file of files)
     await import(`../../${file}`)
     Object.assign(t, { test, after, teardown, testdir, setTimeout })
   })
+}
