@@ -53,7 +53,7 @@ const soak = step(
       "$kabuki" chaos run --data-dir data --for 10m --out "$0/dist/cache/soak"`)
 )
 
-/** CI replays every column in the simulator. Threads run one for each way in which their host fails something. */
+/** The simulator replays every column. Threads run one for each way in which their host fails something. */
 const matrixColumns = [
   'API servers killed',
   'kubelet paused',

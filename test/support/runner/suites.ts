@@ -21,10 +21,8 @@ interface Row {
 const rows: readonly Row[] = [
   { folders: /^e2e\/(chaos-findings|lose-a-leader|request-history)/, isIsolated: true },
   { folders: /^kubernetes\/apiserver\// },
-  {
-    folders: /^(runtime\/sim|tools\/sim-command|hosts\/simulator|faults|simulation|observability\/history)\//,
-    isSingleThreaded: true
-  },
+  { folders: /^(simulation|faults)\//, isSingleThreaded: true },
+  { folders: /^(runtime\/sim|tools\/sim-command|hosts\/simulator|observability\/history)\//, isSingleThreaded: true },
   { folders: /^(tools\/checkers|tools\/chaos|testing\/explore)\//, isSingleThreaded: true },
   { folders: /^(e2e\/|mutation\/|containers\/contract\/|kubernetes\/kubelet\/.*-on-threads)/, isIsolated: true },
   { folders: /^kubernetes\//, isSingleThreaded: true },

@@ -9,7 +9,7 @@ import { isLong } from '../../../support/long.js'
 import { ExplainedCluster } from './explained-cluster.js'
 import { apps, templateOf } from './workload-cluster.js'
 
-const seeds = Array.from({ length: isLong ? 10 : 2 }, (_, index) => index + 1)
+const seeds = Array.from({ length: isLong ? 10 : 1 }, (_, index) => index + 1)
 
 t.setTimeout(1_200_000)
 

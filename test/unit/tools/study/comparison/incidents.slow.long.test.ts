@@ -2,6 +2,7 @@
 
 import t from 'tap'
 import { reportLines } from '../../../../../lib/tools/study/index.js'
+import { isLong } from '../../../../support/long.js'
 import { compare, readIncident } from './compare.js'
 
 const mechanisms = {
@@ -21,10 +22,12 @@ const mechanisms = {
 /** With one seed, a Job's pod that starts a second later by luck would be the first difference. */
 const seedCounts = { 'store-out-of-space': 2 }
 
+const names = isLong ? Object.keys(mechanisms) : ['dead-webhook', 'slow-store-disk', 'statefulset-on-dead-node']
+
 t.setTimeout(600_000)
 
-for (const [name, mechanism] of Object.entries(mechanisms))
+for (const name of names)
   t.test(`the comparison of ${name} with its twin names the mechanism`, async t => {
     const report = compare(readIncident(name), readIncident(`${name}-fixed`), [], seedCounts[name] ?? 1)
-    t.match(reportLines(report, 400).join(' ').replace(/\s+/g, ' '), mechanism)
+    t.match(reportLines(report, 400).join(' ').replace(/\s+/g, ' '), mechanisms[name])
   })
