@@ -95,7 +95,7 @@ export const neededMembers = storeTargets(true)
 export const members = storeTargets(false)
 
 /**
- * The components that have a graceful stop. test/simulation/graceful-stop.test.ts covers the API server, which the
+ * The components that have a graceful stop. test/simulation/graceful-stop.slow.test.ts covers the API server, which the
  * checks here need.
  */
 export const stoppable: TargetCases = {

@@ -5,7 +5,7 @@
 // `# bash` or `# ash`. The test compares stdout, the exit code, and whether anything was written to stderr. To record
 // new snippets, run this as root on Debian:
 //
-// KABUKI_RECORD=1 BUSYBOX=/path/to/busybox node dist/test/unit/containers/shell/real-shell-comparison.test.js
+// KABUKI_RECORD=1 BUSYBOX=/path/to/busybox node dist/test/unit/containers/shell/real-shell-comparison.slow.test.js
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
