@@ -35,8 +35,8 @@ export const parts: readonly Part[] = [
   { name: 'explore-command', files: /^e2e\/explore-command/ },
   { name: 'explore', files: /^(e2e|docs)\/explore/ },
   { name: 'fault-table', files: /^e2e\/fault-table/ },
+  { name: 'chaos-guide', files: /^(docs\/chaos|e2e\/chaos-experiments)/, runsAlone: true },
   { name: 'chaos', files: /^e2e\/(chaos|fault-impact)/ },
-  { name: 'chaos-guide', files: /^docs\/chaos/, runsAlone: true },
   {
     name: 'faults',
     files: /^(faults\/|e2e\/(faults|api-faults|dns|pod-traffic|partition|link-fault-scope))/
