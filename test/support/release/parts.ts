@@ -19,7 +19,7 @@ export const parts: readonly Part[] = [
   {
     name: 'simulations',
     files:
-      /^(tools\/(chaos\/|study\/|checkers\/|dashboard\/playground\/election|user-actors\/benchmark)|observability\/history\/|hosts\/simulator\/|faults\/(?!stacking)|kubernetes\/controllers|simulation\/matrix)/,
+      /^(tools\/(chaos\/|study\/|checkers\/|dashboard\/playground\/election|user-actors\/benchmark)|observability\/history\/|hosts\/simulator\/|faults\/(?!stacking)|kubernetes\/controllers|simulation\/(matrix|probes))/,
     isBackground: true
   },
   { name: 'systemd', files: /^platforms\/systemd/, isBackground: true },

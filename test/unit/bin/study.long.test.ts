@@ -7,7 +7,6 @@ import { dirname, resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
-import { skipUnlessLong } from '../../support/long.js'
 import { testdir } from '../../support/testdir.js'
 
 const command = resolve('dist/bundle/kabuki.js')
@@ -112,28 +111,20 @@ t.test('an option that a host would not apply cannot vary', async t => {
   t.match(kabuki('study', 'fixed.yaml', '--seeds', '1').stderr, 'the simulator supports only each')
 })
 
-// A stuck run spins for 20 s.
-for (const [host, skip] of [
-  ['--jobs=1', false],
-  ['--threads', skipUnlessLong]
-])
-  t.test(
-    `with ${host}, a run that crashes or gets stuck has no verdict, and the others are kept`,
-    { skip },
-    async t => {
-      const { status, stdout } = kabuki('study', 'crashes.yaml', '--seeds', '1', '-o', 'csv', host)
-      t.equal(status, 2)
-      t.match(stdout.split('\n').slice(1), [
-        // The loop that allocates never ends either. On a busy machine, its time is up before its memory.
-        /^1,memory,1,error,.*(ran out of memory|was stuck)/,
-        /^2,stuck,1,error,.*was stuck/,
-        /^3,loop,1,error,.*did not return/,
-        /^4,exit,1,error,.*process.exit/,
-        /^5,throw,1,passed,$/,
-        /^6,good,1,passed,$/
-      ])
-    }
-  )
+for (const host of ['--jobs=1', '--threads'])
+  t.test(`with ${host}, a run that crashes or gets stuck has no verdict, and the others are kept`, async t => {
+    const { status, stdout } = kabuki('study', 'crashes.yaml', '--seeds', '1', '-o', 'csv', host)
+    t.equal(status, 2)
+    t.match(stdout.split('\n').slice(1), [
+      // The loop that allocates never ends either. On a busy machine, its time is up before its memory.
+      /^1,memory,1,error,.*(ran out of memory|was stuck)/,
+      /^2,stuck,1,error,.*was stuck/,
+      /^3,loop,1,error,.*did not return/,
+      /^4,exit,1,error,.*process.exit/,
+      /^5,throw,1,passed,$/,
+      /^6,good,1,passed,$/
+    ])
+  })
 
 t.test('a comparison keeps the side that does not crash', async t => {
   const { status, stdout } = kabuki('study', 'memory.yaml', '--without', '1', '--seeds', '1', '-o', 'json')
@@ -141,7 +132,7 @@ t.test('a comparison keeps the side that does not crash', async t => {
   t.strictSame([status, variants.map(({ results }) => results[0] === 'error'), comparisons], [2, [true, false], []])
 })
 
-t.test('a single simulated run that gets stuck has no verdict', { skip: skipUnlessLong }, async t => {
+t.test('a single simulated run that gets stuck has no verdict', async t => {
   const { status, stdout } = kabuki('chaos', 'run', 'stuck.yaml', '--sim', '-o', 'json')
   t.equal(status, 2)
   t.match(JSON.parse(stdout), { result: 'error', errors: [/was stuck/] })
