@@ -108,7 +108,7 @@ const timingScript = `async () => {
 async function readServerUrl({ stdout }: ChildProcess): Promise<string> {
   if (stdout === null) throw new Error('the playground says nothing')
   for await (const line of createInterface(stdout)) {
-    const [address] = /http:\/\/127\.0\.0\.1:\d+\//.exec(line) ?? []
+    const [address] = /http:\S+/.exec(line) ?? []
     if (address !== undefined) return address
   }
   throw new Error('the playground did not start')

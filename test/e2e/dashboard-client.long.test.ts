@@ -1,9 +1,9 @@
 // Tests in a browser that the dashboard and the playground change objects as kubectl does, and act once for a click.
 
-import type { AddressInfo } from 'node:net'
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { playgroundSite, serveSite } from '../../bin/commands/playground/static-site.js'
+import { serveSite } from '../../bin/commands/playground/site-server.js'
+import { playgroundSite } from '../../bin/commands/playground/static-site.js'
 import { openChromium, unlessChromium } from '../unit/tools/dashboard/browser.js'
 import { TestCluster, until } from './cli-cluster-harness.js'
 
@@ -225,10 +225,9 @@ t.test('the dashboard of a running cluster', options, async t => {
 })
 
 t.test('the playground', options, async t => {
-  const server = await serveSite(playgroundSite(), 0)
+  const { server, url: siteUrl } = await serveSite(playgroundSite(), 0)
   t.teardown(() => server.close())
-  const { port } = server.address() as AddressInfo
-  const tab = await Tab.open(t, `http://127.0.0.1:${port}/#seed=7&apiservers=2&at=2000&view=objects`)
+  const tab = await Tab.open(t, `${siteUrl}#seed=7&apiservers=2&at=2000&view=objects`)
   const { page } = tab
   await page
     .locator('.moment')

@@ -1,9 +1,9 @@
 // Tests the control that advances the clock, and the times that the page then shows, in a real browser.
 
-import type { AddressInfo } from 'node:net'
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { playgroundSite, serveSite } from '../../bin/commands/playground/static-site.js'
+import { serveSite } from '../../bin/commands/playground/site-server.js'
+import { playgroundSite } from '../../bin/commands/playground/static-site.js'
 import { openChromium, unlessChromium } from '../unit/tools/dashboard/browser.js'
 import { TestCluster } from './cli-cluster-harness.js'
 
@@ -57,9 +57,9 @@ t.test('the dashboard advances the clock, and shows the cluster’s times', opti
 })
 
 t.test('the playground lets virtual time pass, and stays paused if it was', options, async t => {
-  const server = await serveSite(playgroundSite(), 0)
+  const { server, url: siteUrl } = await serveSite(playgroundSite(), 0)
   t.teardown(() => server.close())
-  const page = await openPage(t, `http://127.0.0.1:${(server.address() as AddressInfo).port}/#seed=7&at=2000`)
+  const page = await openPage(t, `${siteUrl}#seed=7&at=2000`)
   const displayedTime = page.locator('.moment')
   await displayedTime.getByText(/^2\.000/).waitFor()
   await advance(page, '20 s')

@@ -9,7 +9,8 @@ import { fileBytesMax } from '../../../lib/tools/chaos/experiment/index.js'
 import { formatLink, readLink, servedRunFile } from '../../../lib/tools/dashboard/playground/index.js'
 import { Interruption } from '../../interrupt-signals.js'
 import { write, writeJson } from '../../output.js'
-import { playgroundSite, type SiteFile, serveSite, traceName, writeSite } from './static-site.js'
+import { serveSite } from './site-server.js'
+import { playgroundSite, type SiteFile, traceName, writeSite } from './static-site.js'
 
 export interface PlaygroundOptions {
   readonly out?: string
@@ -91,11 +92,10 @@ async function publish(
     )
   }
   const interruption = new Interruption()
-  const server = await serveSite(site, await freePort('127.0.0.1', options.port))
-  const { port } = server.address() as { readonly port: number }
-  const url = `http://127.0.0.1:${port}/${urlSuffix}`
-  print({ page: url }, `${url}\nPress Ctrl-C to stop.`)
-  if (options.open && options.output !== 'json') void openBrowser(url)
+  const { server, url, ticketUrl } = await serveSite(site, await freePort('127.0.0.1', options.port))
+  const page = url + urlSuffix
+  print({ page }, `${page}\nPress Ctrl-C to stop.`)
+  if (options.open && options.output !== 'json') void openBrowser(ticketUrl + urlSuffix)
   if (!interruption.signal.aborted) await new Promise(resolve => interruption.signal.addEventListener('abort', resolve))
   server.closeAllConnections()
   server.close()

@@ -621,6 +621,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
 
+  'lib/tools/dashboard/access': { imports: [], types: ['lib/io/http'] },
   'lib/tools/dashboard/actions': { imports: ['lib/faults', 'lib/kubernetes/names'], types: ['lib/runtime/trace'] },
   'lib/tools/dashboard/manifests': {
     imports: [
@@ -638,7 +639,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/store/storage',
       ...of('kubernetes', 'object client apiserver'),
       'lib/observability/history/cluster',
-      ...of('tools/dashboard', 'actions manifests stream')
+      ...of('tools/dashboard', 'access actions manifests stream')
     ]
   },
   'lib/tools/dashboard/playground': {
@@ -894,7 +895,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/tools/user-actors',
       ...of('tools/user-actors', 'node threads fault-steps search'),
       ...of('observability/history', 'cluster otlp story'),
-      ...of('tools/dashboard', 'stream playground'),
+      ...of('tools/dashboard', 'access stream playground'),
       'lib/kubernetes/topology',
       'lib/hosts/simulator/node',
       'lib/hosts/threads/namespaces',

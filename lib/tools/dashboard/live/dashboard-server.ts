@@ -7,6 +7,7 @@ import { type HttpOwner, type HttpRequest, httpPort } from '../../../io/http/ind
 import { resourcesPort } from '../../../io/resources/index.js'
 import type { ApiClient } from '../../../kubernetes/client/index.js'
 import { ask, type Context, type Flow, type FlowHandle, type Outcome } from '../../../runtime/actor/index.js'
+import { AccessControl, type DashboardResponse, responseHeaders, textResponse } from '../access/index.js'
 import {
   type Action,
   entryOfAction,
@@ -25,13 +26,7 @@ import {
 } from '../manifests/index.js'
 import type { ClusterRecorder, RecorderContext } from './cluster-recorder.js'
 import { type ApiEndpoint, PodStreams } from './pod-streams.js'
-import {
-  checkAccess,
-  type DashboardResponse,
-  queryValue,
-  responseHeaders,
-  textResponse
-} from './token-access-control.js'
+import { queryValue } from './query-value.js'
 import { TraceStream, type TraceStreamRange } from './trace-stream.js'
 
 export type DashboardContext = RecorderContext &
@@ -53,8 +48,6 @@ export interface DashboardServerOptions {
 export const bodyBytesMax = 2 << 20
 const forwardedBytesMax = 768 << 10 // The control socket accepts requests of up to 1 MiB.
 const streamsMax = 16
-const ticketsMax = 16
-const ticketTtlMs = 60_000
 const recordingMsMax = 10 * 60_000
 const resourceTimeoutMs = 10_000
 const controlTimeoutMs = 30_000
@@ -90,7 +83,7 @@ export class DashboardServer {
   readonly #api: ApiClient
   readonly #podStreams: PodStreams
   readonly #streams = new Map<number, FlowHandle>()
-  readonly #tickets = new Map<string, number>() // The expiry time of each ticket.
+  readonly #access: AccessControl
   /** Uniquely identifies this incarnation of the server. */
   readonly #instanceId: string
 
@@ -99,30 +92,18 @@ export class DashboardServer {
     this.#options = options
     this.#recorder = recorder
     this.#api = api
+    this.#access = new AccessControl(options.token)
     this.#podStreams = new PodStreams(ctx, options.api)
     this.#instanceId = `${ctx.incarnation}-${Math.floor(ctx.random() * 2 ** 32).toString(36)}`
   }
 
-  /**
-   * Registers a short-lived, single-use ticket that redirects to the dashboard. The browser is launched with a ticket
-   * instead of the token, because every user of the machine can read its command line.
-   */
   addTicket(ticket: string): void {
-    const { nowMs } = this.#ctx
-    for (const [other, untilMs] of this.#tickets) if (untilMs <= nowMs) this.#tickets.delete(other)
-    if (this.#tickets.size < ticketsMax) this.#tickets.set(ticket, nowMs + ticketTtlMs)
+    this.#access.addTicket(ticket, this.#ctx.nowMs)
   }
 
   handleRequest(request: HttpRequest): void {
-    const { token } = this.#options
-    const [, firstSegment = ''] = request.path.split('/')
-    const isTicket = (this.#tickets.get(firstSegment) ?? 0) > this.#ctx.nowMs
-    const access = checkAccess(request, isTicket ? firstSegment : token)
+    const access = this.#access.check(request, this.#ctx.nowMs)
     if (access.response !== undefined) return this.#respond(request.id, access.response)
-    if (isTicket) {
-      this.#tickets.delete(firstSegment)
-      return this.#respond(request.id, textResponse(303, 'redirecting to the dashboard', { location: `/${token}/` }))
-    }
     const { path, query } = access
     const control = controlRoutes.get(path)
     const method = path === 'deed' || path === 'object' ? 'POST' : (control?.verb ?? 'GET')

@@ -1,4 +1,4 @@
-// The server side of a running cluster's dashboard: access control, the event stream and actions.
+// The server side of a running cluster's dashboard: the event stream and actions.
 
 export { ClusterRecorder } from './cluster-recorder.js'
 export { bodyBytesMax, DashboardServer } from './dashboard-server.js'

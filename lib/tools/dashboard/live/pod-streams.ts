@@ -7,8 +7,9 @@
 
 import { type HttpRelayRequest, type HttpRequest, httpPort } from '../../../io/http/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
+import { type DashboardResponse, responseHeaders, textResponse } from '../access/index.js'
 import type { RecorderContext } from './cluster-recorder.js'
-import { type DashboardResponse, queryValue, responseHeaders, textResponse } from './token-access-control.js'
+import { queryValue } from './query-value.js'
 
 /** The API server's address and the TLS credentials for connecting to it. */
 export type ApiEndpoint = Pick<HttpRelayRequest, 'address' | 'port' | 'trust'>

@@ -9,9 +9,9 @@
 import { httpPort } from '../../../io/http/index.js'
 import { ask, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
 import { formatTraceLine, traceVersion } from '../../../runtime/trace/index.js'
+import { responseHeaders } from '../access/index.js'
 import { lagMsMax, type MarkTimes, markLine } from '../stream/index.js'
 import type { ClusterRecorder, RecorderContext } from './cluster-recorder.js'
-import { responseHeaders } from './token-access-control.js'
 
 export type TraceStreamRange =
   /**

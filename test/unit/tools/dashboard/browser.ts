@@ -3,7 +3,8 @@
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { type Browser, chromium, type Page } from 'playwright-core'
-import { playgroundSite, serveSite } from '../../../../bin/commands/playground/static-site.js'
+import { serveSite } from '../../../../bin/commands/playground/site-server.js'
+import { playgroundSite } from '../../../../bin/commands/playground/static-site.js'
 import { skipUnlessLong } from '../../../support/long.js'
 
 const names = ['chromium', 'chromium-browser', 'google-chrome']
@@ -48,7 +49,7 @@ export async function openTrace(
   trace: string,
   timeoutMs: number
 ): Promise<{ readonly page: Page; readonly pageErrors: string[] }> {
-  const server = await serveSite(new Map([...playgroundSite(), ['it.trace', { text: trace }]]), 0)
+  const { server, url: siteUrl } = await serveSite(new Map([...playgroundSite(), ['it.trace', { text: trace }]]), 0)
   const browser = await openChromium()
   t.teardown(async () => {
     await browser.close()
@@ -62,6 +63,6 @@ export async function openTrace(
     void dialog.dismiss()
   })
   page.setDefaultTimeout(timeoutMs)
-  await page.goto(`http://127.0.0.1:${(server.address() as { port: number }).port}/?trace=it.trace`)
+  await page.goto(`${siteUrl}?trace=it.trace`)
   return { page, pageErrors }
 }

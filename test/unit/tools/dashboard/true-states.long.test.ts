@@ -1,7 +1,8 @@
 // Checks in a real browser that the views give true states and times, and that a phone can read them.
 
 import t from 'tap'
-import { playgroundSite, serveSite } from '../../../../bin/commands/playground/static-site.js'
+import { serveSite } from '../../../../bin/commands/playground/site-server.js'
+import { playgroundSite } from '../../../../bin/commands/playground/static-site.js'
 import { readStudy, StudyResults } from '../../../../lib/tools/study/index.js'
 import { renderStudyPage } from '../../../../lib/tools/study/node/index.js'
 import { openChromium, unlessChromium } from './browser.js'
@@ -11,7 +12,7 @@ const phone = { viewport: { width: 390, height: 800 }, isMobile: true }
 const desktop = { viewport: { width: 1280, height: 800 } }
 
 async function openLink(t, link, device = desktop) {
-  const server = await serveSite(playgroundSite(), 0)
+  const { server, url: siteUrl } = await serveSite(playgroundSite(), 0)
   const browser = await openChromium()
   t.teardown(async () => {
     await browser.close()
@@ -19,7 +20,7 @@ async function openLink(t, link, device = desktop) {
   })
   const page = await browser.newPage(device)
   page.setDefaultTimeout(60_000)
-  await page.goto(`http://127.0.0.1:${server.address().port}/${link}`)
+  await page.goto(`${siteUrl}${link}`)
   return page
 }
 

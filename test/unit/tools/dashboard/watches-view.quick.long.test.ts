@@ -2,14 +2,15 @@
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { playgroundSite, serveSite } from '../../../../bin/commands/playground/static-site.js'
+import { serveSite } from '../../../../bin/commands/playground/site-server.js'
+import { playgroundSite } from '../../../../bin/commands/playground/static-site.js'
 import { openChromium, unlessChromium } from './browser.js'
 
 const timeout = 60_000
 const [, link] = /'(#[^']*view=watches)'/.exec(readFileSync('docs/lessons/02-watch.md', 'utf8'))
 
 t.test('the fan-out of a write works in Chromium', { ...unlessChromium, timeout: 4 * timeout }, async t => {
-  const server = await serveSite(playgroundSite(), 0)
+  const { server, url: siteUrl } = await serveSite(playgroundSite(), 0)
   const browser = await openChromium()
   t.teardown(async () => {
     await browser.close()
@@ -19,7 +20,7 @@ t.test('the fan-out of a write works in Chromium', { ...unlessChromium, timeout:
   const pageErrors: string[] = []
   page.on('pageerror', error => pageErrors.push(error.message))
   page.setDefaultTimeout(timeout)
-  await page.goto(`http://127.0.0.1:${(server.address() as { port: number }).port}/${link}`)
+  await page.goto(`${siteUrl}${link}`)
   const click = (name: string | RegExp) => page.getByRole('button', { name, exact: true }).click()
   const waitForTitle = (text: string) => page.locator('.watches h2', { hasText: text }).waitFor()
   const waitForRow = (name: string, text: string) =>

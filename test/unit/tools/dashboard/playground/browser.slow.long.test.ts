@@ -2,10 +2,11 @@
 // restore a view from a link.
 
 import { readFileSync } from 'node:fs'
-import type { AddressInfo, Socket } from 'node:net'
+import type { Socket } from 'node:net'
 import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { playgroundSite, serveSite } from '../../../../../bin/commands/playground/static-site.js'
+import { serveSite } from '../../../../../bin/commands/playground/site-server.js'
+import { playgroundSite } from '../../../../../bin/commands/playground/static-site.js'
 import { systemSite } from '../../../../../bin/commands/playground/user-actors-site.js'
 import { runSeed as runCluster } from '../../../../../lib/hosts/simulator/node/cluster-seed.js'
 import { runInSimulator } from '../../../../../lib/hosts/simulator/node/run-chaos-experiment.js'
@@ -124,13 +125,12 @@ const membersOn = (page: Page): Promise<string[]> =>
 
 t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
   const folder = playgroundSite()
-  const server = await serveSite(folder, 0)
+  const { server, url: address } = await serveSite(folder, 0)
   const browser = await openChromium()
   t.teardown(async () => {
     await browser.close()
     server.close()
   })
-  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
   const open = async (
     t: Test,
     link: string,
@@ -159,7 +159,7 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
     const fetched: string[] = []
     const sockets = new Set<Socket>()
     server.on('request', ({ url = '', socket }) => {
-      fetched.push(url)
+      fetched.push(url.slice(url.lastIndexOf('/')))
       sockets.add(socket)
     })
     const { page, faults: errors } = await open(t, '')
@@ -410,13 +410,9 @@ t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * tim
     async t => {
       const file = exampleFile('lock')
       const { failure, link } = await findFailingRun(file)
-      const systemServer = await serveSite(await systemSite(file, link), 0)
+      const { server: systemServer, url: systemUrl } = await serveSite(await systemSite(file, link), 0)
       t.teardown(() => void systemServer.close())
-      const {
-        page,
-        faults: errors,
-        loaded
-      } = await open(t, link, `http://127.0.0.1:${(systemServer.address() as AddressInfo).port}/`)
+      const { page, faults: errors, loaded } = await open(t, link, systemUrl)
       const verdict = page.getByRole('alert').getByText(failure.guarantee)
       await verdict.waitFor()
       t.equal(await page.locator('.verdict pre').textContent(), failure.excerpt)

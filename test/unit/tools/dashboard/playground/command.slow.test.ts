@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
+import { serveSite } from '../../../../../bin/commands/playground/site-server.js'
 import { hasScreen } from '../../../../../lib/runtime/platform/index.js'
 import { skipUnlessSignals } from '../../../../support/prerequisites.js'
 import { exampleFile } from './load-example-and-find-failure.js'
@@ -30,7 +31,7 @@ const request = (url: string, host?: string, method = 'GET') =>
     })
   })
 
-t.test('the playground is served only to localhost, and exits cleanly on SIGINT', async t => {
+t.test('the playground is served only to localhost and with its token, and exits cleanly on SIGINT', async t => {
   const child = spawn(process.execPath, [command, 'playground', trace, '--no-open', '-o', 'json'], {
     stdio: ['ignore', 'pipe', 'inherit']
   })
@@ -41,17 +42,31 @@ t.test('the playground is served only to localhost, and exits cleanly on SIGINT'
     if (output.includes('}')) break
   }
   const { page } = JSON.parse(output)
-  t.match(page, /^http:\/\/127\.0\.0\.1:\d+\/\?trace=saved\.trace$/)
+  t.match(page, /^http:\/\/127\.0\.0\.1:\d+\/[\w-]{32}\/\?trace=saved\.trace$/)
   const { origin, port } = new URL(page)
   t.match(await request(page), { status: 200, text: 'data-source="playground"' })
-  t.hasStrict(await request(`${origin}/saved.trace`), { status: 200, text: traceText })
+  t.hasStrict(await request(new URL('saved.trace', page).href), { status: 200, text: traceText })
+  for (const path of ['', 'saved.trace', 'page.js', `${'x'.repeat(32)}/saved.trace`])
+    t.strictSame(await request(`${origin}/${path}`), { status: 401, text: '' }, `/${path} needs the token`)
   t.hasStrict(await request(page, `localhost:${port}`), { status: 200 })
-  t.match(await request(page, 'rebound.example'), { status: 403, text: /only accepts requests from this machine/ })
-  t.hasStrict(await request(`${origin}/..%2fpackage.json`), { status: 404 })
+  t.match(await request(page, 'rebound.example'), { status: 403, text: /only served at 127\.0\.0\.1/ })
+  t.hasStrict(await request(new URL('..%2fpackage.json', page).href), { status: 404 })
   t.hasStrict(await request(page, undefined, 'POST'), { status: 405 })
   const ended = new Promise(resolve => child.once('exit', resolve))
   child.kill('SIGINT')
   t.equal(await ended, 0, 'it exits cleanly', { skip: skipUnlessSignals })
+})
+
+t.test("the browser's ticket leads to the page once, and each server has a token of its own", async t => {
+  const site = new Map([['index.html', { text: 'the page' }]])
+  const served = await serveSite(site, 0)
+  const other = await serveSite(site, 0)
+  t.teardown(() => Promise.all([served, other].map(({ server }) => server[Symbol.asyncDispose]())))
+  t.not(served.ticketUrl, served.url)
+  const response = await fetch(`${served.ticketUrl}?trace=saved.trace`)
+  t.strictSame([response.url, await response.text()], [`${served.url}?trace=saved.trace`, 'the page'])
+  t.hasStrict(await request(served.ticketUrl), { status: 401 })
+  t.hasStrict(await request(new URL(new URL(other.url).pathname, served.url).href), { status: 401 })
 })
 
 t.test('the --out flag overwrites an earlier export, but rejects a folder with other files', async t => {

@@ -1,7 +1,8 @@
 // Opens incidents and forks runs in a real browser.
 
 import t from 'tap'
-import { playgroundSite, serveSite } from '../../../../../bin/commands/playground/static-site.js'
+import { serveSite } from '../../../../../bin/commands/playground/site-server.js'
+import { playgroundSite } from '../../../../../bin/commands/playground/static-site.js'
 import { prepareRun } from '../../../../../bin/commands/playground/study-run.js'
 import { testdir } from '../../../../support/testdir.js'
 import { incidents } from '../../chaos/incidents.js'
@@ -10,7 +11,7 @@ import { openChromium, unlessChromium } from '../browser.js'
 const options = { ...unlessChromium, timeout: 360_000 }
 
 async function openPage(t, site = playgroundSite()) {
-  const server = await serveSite(site, 0)
+  const { server, url: siteUrl } = await serveSite(site, 0)
   const browser = await openChromium()
   t.teardown(async () => {
     await browser.close()
@@ -20,7 +21,7 @@ async function openPage(t, site = playgroundSite()) {
   const errors = []
   page.on('pageerror', error => errors.push(error.message))
   page.setDefaultTimeout(120_000)
-  return { page, errors, url: `http://127.0.0.1:${server.address().port}/` }
+  return { page, errors, url: siteUrl }
 }
 
 const button = (page, name, others = {}) => page.getByRole('button', { name, ...others })

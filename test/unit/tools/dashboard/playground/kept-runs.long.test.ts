@@ -2,9 +2,9 @@
 // saves its runs truthfully.
 
 import { readFileSync } from 'node:fs'
-import type { AddressInfo } from 'node:net'
 import t from 'tap'
-import { playgroundSite, serveSite } from '../../../../../bin/commands/playground/static-site.js'
+import { serveSite } from '../../../../../bin/commands/playground/site-server.js'
+import { playgroundSite } from '../../../../../bin/commands/playground/static-site.js'
 import { runInSimulator } from '../../../../../lib/hosts/simulator/node/run-chaos-experiment.js'
 import { flattenSteps, readSubmittedExperiment } from '../../../../../lib/tools/chaos/experiment/index.js'
 import { formatLink, readLink } from '../../../../../lib/tools/dashboard/playground/index.js'
@@ -47,7 +47,7 @@ async function save(page) {
 const namesOfSteps = ({ steps }) => flattenSteps(steps).flatMap(({ verb, name }) => (verb === 'sleep' ? [] : name))
 
 t.test('the playground keeps its runs in Chromium', { ...unlessChromium, timeout: 10 * timeout }, async t => {
-  const server = await serveSite(playgroundSite(), 0)
+  const { server, url: siteUrl } = await serveSite(playgroundSite(), 0)
   const browser = await openChromium()
   t.teardown(async () => {
     await browser.close()
@@ -59,7 +59,7 @@ t.test('the playground keeps its runs in Chromium', { ...unlessChromium, timeout
     const page = await context.newPage()
     page.on('pageerror', error => t.fail(error.message))
     page.setDefaultTimeout(timeout)
-    await page.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/${link}`)
+    await page.goto(`${siteUrl}${link}`)
     if (awaitsReplay) await awaitLink(page, /span=/)
     return page
   }

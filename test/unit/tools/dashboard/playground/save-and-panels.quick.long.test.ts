@@ -1,9 +1,9 @@
 // Tests in a real browser that the playground saves a run, and what its panels show after several faults.
 
 import { readFileSync } from 'node:fs'
-import type { AddressInfo } from 'node:net'
 import t from 'tap'
-import { playgroundSite, serveSite } from '../../../../../bin/commands/playground/static-site.js'
+import { serveSite } from '../../../../../bin/commands/playground/site-server.js'
+import { playgroundSite } from '../../../../../bin/commands/playground/static-site.js'
 import { readSubmittedExperiment } from '../../../../../lib/tools/chaos/experiment/index.js'
 import { formatLink } from '../../../../../lib/tools/dashboard/playground/index.js'
 import { openChromium, unlessChromium } from '../browser.js'
@@ -20,7 +20,7 @@ const deeds: any[] = [
 ]
 
 t.test('a run with several faults in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
-  const server = await serveSite(playgroundSite(), 0)
+  const { server, url: siteUrl } = await serveSite(playgroundSite(), 0)
   const browser = await openChromium()
   t.teardown(async () => {
     await browser.close()
@@ -29,7 +29,7 @@ t.test('a run with several faults in Chromium', { ...unlessChromium, timeout: 3 
   const page = await (await browser.newContext({ viewport: { width: 1440, height: 900 } })).newPage()
   page.setDefaultTimeout(timeout)
   const link = formatLink({ seed: 7, deeds, at: { atUs: 64e6 }, view: 'messages' })
-  await page.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/#${link}`)
+  await page.goto(`${siteUrl}#${link}`)
   const moment = page.getByLabel('Displayed time')
   await moment.getByText('64.000 s').waitFor()
 
