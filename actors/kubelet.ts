@@ -48,6 +48,8 @@ export interface KubeletProtocol
   findContainer(query: LogQuery): string
   /** Returns the current resource usage of the node and its pods. */
   usage(): NodeUsage
+  /** Deletes the files of a volume of the local provisioner, and returns whether they are gone. */
+  deleteVolume(volume: { readonly name: string }): boolean
   /** Simulates another process that uses up the listed resources of the machine. Resources not listed are released. */
   exhaust(request: { readonly resources: readonly StarvedResource[] }): Record<string, never>
   /**
@@ -94,6 +96,7 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
     exec: (_ctx, { containerRequests }, query) => containerRequests.exec(query),
     findContainer: (_ctx, { containerRequests }, query) => containerRequests.findId(query),
     usage: (_ctx, { measureUsage }) => measureUsage(),
+    deleteVolume: (_ctx, { volumeCleaner }, { name }) => volumeCleaner.deleteFiles(name),
     areImagesSimulated: (_ctx, { workers }, { namespace, name, images }) =>
       images.every(image => workers.find(namespace, name)?.runtime.standInFor(image)?.simulated === true),
     containerExited: (_ctx, { runtimeMonitor }, report) => runtimeMonitor.handleExit(report),

@@ -1,6 +1,6 @@
 // Restores backups under a running cluster with the command line, and reads the effects with kubectl.
 
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
@@ -93,7 +93,11 @@ t.test('a live restore can be undone, and survives a restart and damaged members
       cpSync(from, path.join(dataDir, 'restore', folder, machine, 'store'), { recursive: true })
       rmSync(from, { recursive: true })
     }
+  const backups = path.join(dataDir, 'backups')
+  const finished = readdirSync(backups)
+  writeFileSync(`${first.previousFile.replace(/restore-\d{4}/, 'restore-1999')}.part`, 'unfinished')
   cluster = await up()
+  t.strictSame(readdirSync(backups), finished, 'the next start removes an unfinished backup')
   const kept = await cluster.get('configmap', 'kept')
   t.ok(Number(kept.metadata.resourceVersion) > 5_000_000_000, 'the next start finishes the move')
 })

@@ -251,3 +251,21 @@ t.test(
     await cluster.end()
   }
 )
+
+t.test('a restore onto a full disk says so, and changes nothing', { timeout: 600_000 }, async t => {
+  const disk = SmallDisk.mount(64)
+  if (disk === undefined)
+    return void t.pass('a restore reports a full disk', { skip: skipUnlessRoot || 'mounting a tmpfs is forbidden' })
+  t.teardown(() => disk.unmount())
+  const cluster = await up(t, path.join(disk.directory, 'data'))
+  const file = path.join(disk.directory, 'backup')
+  await cluster.kabukiOk('store', 'save', file)
+  t.equal((await createConfigMap(cluster, 'kept')).code, 0)
+  disk.fill(true)
+  const { code, stderr } = await cluster.kabuki('store', 'restore', file, '--live')
+  t.equal(code, 1)
+  t.match(stderr, /the disk of \S+ is full, so nothing was restored: free some space/)
+  disk.fill(false)
+  await until('the store has its data', async () => (await cluster.kubectl('get', 'configmap', 'kept')).code === 0)
+  await cluster.end()
+})

@@ -3,7 +3,7 @@
 
 import * as path from 'node:path'
 import { kabukiCommand, restoreBackup, saveBackup } from '../../../lib/hosts/threads/index.js'
-import { checkBump, type RestoreSummary } from '../../../lib/store/operations/index.js'
+import { checkBump, describeStaleCaches, type RestoreSummary } from '../../../lib/store/operations/index.js'
 import { writeError } from '../../output.js'
 import { type CommandOptions, callCluster, printResult } from '../control-client.js'
 import { complete } from './operation-requests.js'
@@ -16,8 +16,7 @@ export interface RestoreOptions extends CommandOptions {
 }
 
 const restoreTimeoutMs = 30 * 60_000
-const staleCacheWarning =
-  'The revision went back, so caches keep what the restore has removed.\nThey list again after a restore with --bump-revision and --mark-compacted.'
+const listedVolumesMax = 10
 const volumesWarning = 'A backup contains PersistentVolumeClaim objects, but not the files in volumes.'
 
 export async function saveStore(
@@ -47,8 +46,9 @@ async function restoreLive(file: string, bumpRevision: number, options: CommandO
   const operation = { action: 'restore', backup: path.resolve(file), isFile: true, bumpRevision } as const
   const restored = (await complete(operation, options, restoreTimeoutMs)).restored as RestoreSummary
   const { backupRevision, revision, previousRevision, previousFile, previousDisks, heldMembers = [] } = restored
+  const staleCaches = describeStaleCaches(restored)
   const warnings = [
-    ...(revision < (previousRevision ?? 0) ? [staleCacheWarning] : []),
+    ...(staleCaches === undefined ? [] : [staleCaches]),
     ...(heldMembers.length === 0 ? [] : [`A fault still keeps these members down: ${heldMembers.join(', ')}.`]),
     volumesWarning
   ]
@@ -57,9 +57,18 @@ async function restoreLive(file: string, bumpRevision: number, options: CommandO
     ...(previousFile === undefined
       ? []
       : [`saved revision ${previousRevision} from before it in`, `  ${previousFile}`]),
-    ...(previousDisks === undefined ? [] : ["kept the members' damaged files in", `  ${previousDisks}`])
+    ...(previousDisks === undefined ? [] : ["kept the members' damaged files in", `  ${previousDisks}`]),
+    ...keptVolumeLines(restored.keptVolumes ?? [])
   ]
   printResult(options, { ...restored, warnings }, [...lines, ...warnings].join('\n'))
+}
+
+function keptVolumeLines(directories: readonly string[]): string[] {
+  if (directories.length === 0) return []
+  const folders = new Set(directories.map(directory => path.dirname(directory)))
+  const listed = directories.length > listedVolumesMax ? [...folders] : directories
+  const volumes = directories.length === 1 ? '1 volume' : `${directories.length} volumes`
+  return [`kept the files of ${volumes} that the backup lacks in`, ...listed.map(place => `  ${place}`)]
 }
 
 function progressPrinter({ output }: CommandOptions): (text: string) => void {

@@ -32,6 +32,8 @@ interface ReadyResponse {
 const requestTimeoutMs = 60_000
 const stopTimeoutMs = 5_000
 const pollIntervalMs = 10
+/** The user must see these startup messages, although they go to the log. */
+const relayedLine = /^(upgrading|kept the volumes of) /
 
 export async function detach(options: UpOptions): Promise<void> {
   const { dataDir, port } = options
@@ -52,8 +54,7 @@ export async function detach(options: UpOptions): Promise<void> {
   const ended = new Promise<undefined>(resolve => child.on('exit', () => resolve(undefined)))
   const stopped = new Promise<undefined>(resolve => signal.addEventListener('abort', () => resolve(undefined)))
   const ready = await Promise.race([waitUntilReady(child, dataDir), ended, stopped])
-  for (const line of readLogLines(log, logOffset))
-    if (line.trim().startsWith('upgrading ')) writeError(`${line.trim()}\n`)
+  for (const line of readLogLines(log, logOffset)) if (relayedLine.test(line.trim())) writeError(`${line.trim()}\n`)
   if (ready === undefined) {
     if (hasSignals || !(await requestStop(child, dataDir))) child.kill()
     await ended

@@ -63,8 +63,8 @@ export abstract class ProgramRuntime<Options extends ActorRuntimeOptions> extend
     return measured.ok ? measured.value : {}
   }
 
-  removeVolume(name: string): void {
-    this.ctx.tell(this.options.shim, 'forget', { name })
+  removeVolume(name: string): Flow<Outcome<void>> {
+    return this.askWithStartup<void>(() => ask(this.options.shim, runtimeTimeoutMs, 'forget', { name }))
   }
 
   override *setPaused(id: string, isPaused: boolean): Flow<Outcome<void>> {

@@ -139,7 +139,10 @@ export class SimulatedRuntime
   }
 
   refreshVolumes(): void {} // Simulated containers have no files.
-  removeVolume(): void {}
+
+  removeVolume(): Flow<Outcome<void>> {
+    return resolvedFlow({ ok: true, value: undefined })
+  }
 
   openVolume(): Flow<Outcome<OpenedVolume>> {
     return resolvedFlow({ ok: true, value: { was: 'there', missingCount: 0, missing: [] } })

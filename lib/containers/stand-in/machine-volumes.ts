@@ -68,8 +68,9 @@ export class MachineVolumes {
     return undefined
   }
 
-  remove(volume: VolumeRequest<'forget'>): void {
-    this.#ctx.tell(this.#shell, 'removeVolume', volume)
+  *remove(volume: VolumeRequest<'forget'>): VolumeReply<'forget'> {
+    const reply = yield* ask(this.#shell, openTimeoutMs, 'removeVolume', volume)
+    return reply.ok ? undefined : reject(reply.error.code, reply.error.detail)
   }
 
   /** Creates the on-disk volumes of a container that will run in another thread. Only this thread may create them. */
@@ -114,7 +115,7 @@ export class MachineVolumes {
     for (const [uid, names] of this.#namesByPodUid) {
       if (podUids.has(uid)) continue
       this.#namesByPodUid.delete(uid)
-      for (const name of names) this.remove({ name })
+      for (const name of names) this.#ctx.tell(this.#shell, 'removeVolume', { name })
     }
   }
 }

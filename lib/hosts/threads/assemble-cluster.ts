@@ -37,6 +37,7 @@ import { makeDriverFolders } from './csi-dra-directories.js'
 import { type ClusterFacts, readFacts, resumeClusterMs } from './data-dir.js'
 import { heapLimitsOf, storeQuotaOf } from './heap-limits.js'
 import { checkMounts, grantMounts } from './host-mount-validation.js'
+import { keptVolumeLines } from './kept-volumes.js'
 import { versionToStart } from './kubernetes-version.js'
 import type { Membership } from './members/membership.js'
 import { type ClusterCredentials, resolveCredentials, sharedKeysFile } from './pki/credentials.js'
@@ -161,6 +162,7 @@ export async function assembleCluster(
     })
   const topology = topologyOf(metadata.nodes ?? noNodeChanges)
   for (const line of nodeChangeLines(config, metadata.nodes)) progress(line)
+  for (const line of keptVolumeLines(dataDir, topology)) progress(line)
   makeDriverFolders(topology, config.kubeletRoot)
   writeKubeconfigs(dataDir, `https://127.0.0.1:${port}`, credentials, config)
   const runtime = await startRuntime(resources, config, options, metadata)

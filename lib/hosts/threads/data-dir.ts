@@ -255,6 +255,13 @@ export function resumeClusterMs(metadata: ClusterFacts | undefined, realMs: numb
 /** Deletes the disk of a machine. No actor may be running on that machine. */
 export const wipeDisk = (dataDir: string, machine: string): void => removeTree(path.join(dataDir, 'disks', machine))
 
+/** Deletes everything on a machine's disk except its claims and hostPaths. No actor may be running on that machine. */
+export function wipeDiskExceptVolumes(dataDir: string, machine: string): void {
+  const disk = path.join(dataDir, 'disks', machine)
+  if (!fs.existsSync(path.join(disk, 'volumes'))) return removeTree(disk)
+  for (const name of fs.readdirSync(disk)) if (name !== 'volumes') removeTree(path.join(disk, name))
+}
+
 /**
  * With real containers we use the system's `rm`. Containers outlive their node by a moment, and Node's path-based `rm`
  * would follow a symlink that one of them puts in place of a directory.

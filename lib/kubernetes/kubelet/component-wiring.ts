@@ -50,6 +50,7 @@ import { StaticPods } from './static-pods/static-pods.js'
 import { StatusQueue } from './status/status-queue.js'
 import { SyncLoop } from './sync-loop.js'
 import { defaultKubeletTiming } from './timing.js'
+import { LocalVolumeCleaner } from './volumes/local-volume-cleaner.js'
 
 /** Upstream's `kubeAPIQPS` and `kubeAPIBurst`. Events have the same limit, in a bucket of their own. */
 const apiRateLimit = { qps: 50, burst: 100 }
@@ -75,6 +76,7 @@ export interface KubeletComponents {
   readonly server: KubeletServer
   readonly evictor: Evictor
   readonly shutdown: NodeShutdown
+  readonly volumeCleaner: LocalVolumeCleaner
   /** This is undefined if the kubelet has no directory on the host. */
   readonly plugins: KubeletPlugins | undefined
   readonly measureUsage: () => Flow<NodeUsage>
@@ -150,6 +152,7 @@ export function assembleKubelet(
   }
   const evictor = new Evictor({ ...evictionDependencies, runtimes, facts, usage: measureUsage })
   const shutdown = new NodeShutdown({ ...evictionDependencies, node })
+  const volumeCleaner = new LocalVolumeCleaner({ ctx, client, node, nodeCache, runtimes })
   const usageCollector = new UsageCollector({ ctx, workers, runtimes, evictor })
   const server = new KubeletServer(
     { ctx, http: ctx.port(httpPort), workers, runtimes, facts, usage: measureUsage, csiDrivers: plugins?.csiDrivers },
@@ -203,6 +206,7 @@ export function assembleKubelet(
     server,
     evictor,
     shutdown,
+    volumeCleaner,
     plugins,
     measureUsage,
     start

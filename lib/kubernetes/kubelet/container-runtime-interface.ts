@@ -378,5 +378,5 @@ export interface ContainerRuntime {
   /** Returns the number of bytes that each volume holds. */
   measureVolumes(names: readonly string[]): Flow<Readonly<Record<string, number>>>
   /** Removes a volume and its contents. */
-  removeVolume(name: string): void
+  removeVolume(name: string): Flow<Outcome<void>>
 }

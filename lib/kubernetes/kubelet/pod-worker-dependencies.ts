@@ -29,7 +29,6 @@ import type { ResizeRejection } from './pods/resize.js'
 import type { ProbeMetrics } from './probes/probe-metrics.js'
 import type { StatusQueue } from './status/status-queue.js'
 import type { KubeletTiming } from './timing.js'
-import type { LocalVolumeCleaner } from './volumes/local-volume-cleaner.js'
 
 export interface PodHost extends NodeHost {
   /**
@@ -79,7 +78,6 @@ export interface NodeHost {
   readonly load: NodeLoad
   /** When this incarnation of the kubelet started, on the cluster clock. */
   readonly startedMs: number
-  readonly leftoverVolumes: LocalVolumeCleaner
   readonly probeCounts: ProbeMetrics
   /**
    * Allocates the resources that an admitted pod's spec currently requests. Returns the reason if that is not possible.

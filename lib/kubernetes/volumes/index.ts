@@ -12,5 +12,16 @@ export {
   localVolumesPath,
   volumeAnnotations
 } from './binding.js'
+export {
+  deletionAnnotationOf,
+  deletionRequestsOf,
+  isReleasedForDeletion,
+  type LocalVolume,
+  localPath,
+  localProvisioners,
+  localVolumeName,
+  localVolumeOf,
+  nodeOfVolume
+} from './local-volumes.js'
 export { checkVolumeSatisfiesClaim, findMatchingVolume } from './matching.js'
 export { claimNameOf, claimNamesOf, isClaimOwnedBy } from './pod-claims.js'

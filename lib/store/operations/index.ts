@@ -16,3 +16,4 @@ export {
 } from './operation.js'
 export { planRestore } from './restore-plan.js'
 export { StoreOperator } from './store-operator.js'
+export { describeStaleCaches } from './wording.js'

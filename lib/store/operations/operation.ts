@@ -41,6 +41,8 @@ export interface RestoreSummary {
   readonly previousFile?: string | undefined
   /** The folder with the members' old files, which are kept if some were lost or damaged. */
   readonly previousDisks?: string | undefined
+  /** The directories of the volumes that the backup lacks. A restore deletes none. */
+  readonly keptVolumes?: readonly string[]
   /** The members that have not started again, because a fault keeps them down. */
   readonly heldMembers?: readonly string[]
 }

@@ -1,8 +1,8 @@
-// Words the changes of the store's members: their sentences in the history, their progress and their errors.
+// Words the operations on the store: their sentences in the history, their progress and their errors.
 
 import type { Failure } from '../../runtime/actor/index.js'
 import type { Replacement, StoreReplacement } from '../member/index.js'
-import { formatStoreOperation } from './operation.js'
+import { formatStoreOperation, type RestoreSummary } from './operation.js'
 import type { OperationSummary } from './operation-history.js'
 
 /** An operation on one member whose address is known. */
@@ -64,3 +64,23 @@ export const describeFailure = ({ code, detail }: Failure): string => `${code}: 
 
 export const describeReplacementFailure = ({ code, detail }: Failure): string =>
   `${code}: ${detail}${replacementHints[code] ?? ''}`
+
+/** This is the bump that etcd's documentation suggests. */
+const bumpStep = 1_000_000_000
+
+/** Returns undefined if the restore has made the clients list again, or has changed nothing. */
+export function describeStaleCaches({
+  backupRevision,
+  revision,
+  previousRevision
+}: RestoreSummary): string | undefined {
+  if (previousRevision === undefined || revision > previousRevision) return undefined
+  if (revision === previousRevision && revision === backupRevision) return undefined
+  const bump = (Math.round((previousRevision - backupRevision) / bumpStep) + 1) * bumpStep
+  const change = revision < previousRevision ? 'went back' : 'did not rise'
+  const advice =
+    revision === backupRevision
+      ? `To make them list again, restore with --bump-revision ${bump}\nand --mark-compacted.`
+      : `The bump was too small: restore again with --bump-revision ${bump}.`
+  return `The revision ${change}, so caches keep what the restore has removed.\n${advice}`
+}

@@ -176,7 +176,10 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/kubernetes/network': { imports: ports },
   'lib/kubernetes/container-environment': { imports: ['lib/runtime/std', ...of('kubernetes', 'object network kinds')] },
-  'lib/kubernetes/volumes': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], types: ['lib/kubernetes/kinds'] },
+  'lib/kubernetes/volumes': {
+    imports: ['lib/runtime/std', ...of('kubernetes', 'names object')],
+    types: ['lib/kubernetes/kinds']
+  },
   'lib/kubernetes/devices': {
     imports: ['lib/runtime/std', ...of('kubernetes', 'feature-gates object cel')],
     types: ['lib/kubernetes/kinds']
@@ -793,7 +796,8 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/runtime/protobuf',
       ...of('store', 'wal member operations etcd-storage'),
       ...of('kubernetes', 'feature-gates names object aspects health network network/ingress-router/node proxy'),
-      ...of('containers', 'images faulty-volume faulty-volume/node'),
+      'lib/kubernetes/volumes',
+      ...of('containers', 'directories images faulty-volume faulty-volume/node'),
       ...of(
         'containers',
         'registry host-program pod-network/node runtime/node runc/node shell/node host-program/node js-module/node'
@@ -813,7 +817,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'actors'
     ],
     parts:
-      'format-shell-command bundle-urls socket-lock loopback-ranges free-port data-dir added-controllers saved-host-program-images read-cluster-metadata reserve-directory-addresses-and-ports pki cluster-options members start root-api-client faults backup control kabuki-api-objects'.split(
+      'format-shell-command bundle-urls socket-lock loopback-ranges free-port data-dir added-controllers saved-host-program-images read-cluster-metadata reserve-directory-addresses-and-ports pki cluster-options members start root-api-client kept-volumes faults backup control kabuki-api-objects'.split(
         ' '
       ),
     partsShareTypes: true, // The handlers of the control socket import the types that they need from any part.

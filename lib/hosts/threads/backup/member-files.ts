@@ -3,7 +3,7 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { nonEmptyJournalMark } from '../../../runtime/actor/index.js'
-import { Journal, markFileOf, readMark, syncedBytes } from '../../../runtime/threads/index.js'
+import { isDiskFullError, Journal, markFileOf, readMark, syncedBytes } from '../../../runtime/threads/index.js'
 import {
   type RestoredMember,
   readStoppedStore,
@@ -59,4 +59,10 @@ export function writeMember(dataDir: string, member: string, { fileName, pieces,
   journal.commitFile(fileName, offset)
   journal.append(log.bytes, log.sequence)
   journal.close()
+}
+
+/** Words the error of a restore that has changed nothing. Errors other than a full disk are returned as they are. */
+export function explainFullDisk(cause: unknown, dataDir: string): Error {
+  if (!isDiskFullError(cause)) return cause as Error
+  return new Error(`the disk of ${dataDir} is full, so nothing was restored: free some space and try again`, { cause })
 }

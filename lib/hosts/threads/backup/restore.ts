@@ -14,7 +14,7 @@ import {
 import { holdDataDir, writeFacts } from '../data-dir.js'
 import { initialMembersOf } from '../read-cluster-metadata.js'
 import { latestWriteMsOf } from './latest-time.js'
-import { writeMember } from './member-files.js'
+import { explainFullDisk, writeMember } from './member-files.js'
 import { readBackup, summarizeSnapshot } from './snapshot-file.js'
 
 type Mvcc = SnapshotContent['mvcc']
@@ -26,12 +26,17 @@ interface RestoreOptions {
   onProgress(text: string): void
 }
 
-export async function restoreBackup(file: string, { dataDir, stores, bump, onProgress }: RestoreOptions) {
-  const existing = ['cluster.json', 'disks', 'marks'].find(name => fs.existsSync(path.join(dataDir, name)))
-  if (existing !== undefined)
-    throw new Error(
-      `${dataDir} already holds a cluster (${existing}): choose a new or empty directory, or restore under the running cluster with --live`
-    )
+interface NewCluster {
+  readonly id: string
+  readonly kubernetesVersion: string
+  readonly mvcc: Mvcc
+}
+
+const clusterEntries = ['cluster.json', 'disks', 'marks']
+
+export async function restoreBackup(file: string, options: RestoreOptions) {
+  const { dataDir, stores, bump, onProgress } = options
+  requireNoCluster(dataDir)
   const content = readBackup(file)
   bumpRevision(content.mvcc, bump)
   const { clusterId: from, revision, keys, kubernetesVersion } = summarizeSnapshot(content)
@@ -40,19 +45,47 @@ export async function restoreBackup(file: string, { dataDir, stores, bump, onPro
   onProgress(`read revision ${revision}, ${keys} keys`)
   const release = await holdDataDir(dataDir, async () => ({ pid: process.pid }))
   const clusterId = nanoid(12)
+  try {
+    requireNoCluster(dataDir) // One may have been created while the backup was read.
+    writeClusterOrNothing({ id: clusterId, kubernetesVersion, mvcc: content.mvcc }, options)
+  } finally {
+    await release()
+  }
+  return { dataDir: path.resolve(dataDir), clusterId, stores, revision, keys, from, kubernetesVersion }
+}
+
+function requireNoCluster(dataDir: string): void {
+  const existing = clusterEntries.find(name => fs.existsSync(path.join(dataDir, name)))
+  if (existing !== undefined)
+    throw new Error(
+      `${dataDir} already holds a cluster (${existing}): choose a new or empty directory, or restore under the running cluster with --live`
+    )
+}
+
+/** What a failed attempt left behind would make the next one look like a restore over a cluster. */
+function writeClusterOrNothing(cluster: NewCluster, options: RestoreOptions): void {
+  try {
+    writeCluster(cluster, options)
+  } catch (error) {
+    for (const name of clusterEntries) fs.rmSync(path.join(options.dataDir, name), { recursive: true, force: true })
+    throw explainFullDisk(error, options.dataDir)
+  }
+}
+
+function writeCluster(
+  { id, kubernetesVersion, mvcc }: NewCluster,
+  { dataDir, stores, onProgress }: RestoreOptions
+): void {
   const members = initialMembersOf(stores)
   for (const member of members) {
-    writeMember(dataDir, member, createRestoredMember(headerOfNewCluster(clusterId, members), member, content.mvcc))
+    writeMember(dataDir, member, createRestoredMember(headerOfNewCluster(id, members), member, mvcc))
     onProgress(`wrote ${member}`)
   }
-  const addresses = addressesOf(content.mvcc)
+  const addresses = addressesOf(mvcc)
   if (addresses !== undefined)
     fs.writeFileSync(path.join(dataDir, 'addresses.json'), `${JSON.stringify(addresses)}\n`, { mode: 0o600 })
-  const clusterMs = latestWriteMsOf(content.mvcc)
   // Write the metadata last, because the directory does not count as a cluster without it.
-  writeFacts(dataDir, { id: clusterId, clockOffsetMs: 0, clusterMs, stores, kubernetesVersion })
-  await release()
-  return { dataDir: path.resolve(dataDir), clusterId, stores, revision, keys, from, kubernetesVersion }
+  writeFacts(dataDir, { id, clockOffsetMs: 0, clusterMs: latestWriteMsOf(mvcc), stores, kubernetesVersion })
 }
 
 /**

@@ -90,7 +90,7 @@ async function saveRunning(descriptor: number, { ask, onProgress }: SaveOptions)
     const bytes = Buffer.from(chunk.base64, 'base64')
     const problem = reader.add(bytes)
     if (problem !== undefined) throw new Error(`the snapshot arrived damaged: ${problem.reason}`)
-    fs.writeSync(descriptor, bytes, 0, bytes.length, offset)
+    fs.writeFileSync(descriptor, bytes) // `writeSync` would not report that a full disk took only a part.
     offset += bytes.length
     if (offset - reportedBytes >= progressEveryBytes) {
       reportedBytes = offset

@@ -9,7 +9,9 @@ import { replaceFile, syncPathBlocking } from '../../../runtime/platform/index.j
 import { markFileOf } from '../../../runtime/threads/index.js'
 
 export const stagingDirOf = (dataDir: string): string => path.join(dataDir, 'restore.part')
+export const backupsDirOf = (dataDir: string): string => path.resolve(dataDir, 'backups')
 const committedDirOf = (dataDir: string): string => path.join(dataDir, 'restore')
+const unfinishedBackup = /^before-restore-[\dT.]+Z(\.db)?\.part$/
 
 export function commitRestore(dataDir: string): void {
   replaceFile(stagingDirOf(dataDir), committedDirOf(dataDir))
@@ -20,6 +22,7 @@ export function commitRestore(dataDir: string): void {
 /** Moves committed files into place, and discards any that were not committed. */
 export function finishRestore(dataDir: string): void {
   fs.rmSync(stagingDirOf(dataDir), { recursive: true, force: true })
+  removeUnfinishedBackups(dataDir)
   const committed = committedDirOf(dataDir)
   const disks = path.join(committed, 'disks')
   for (const machine of fs.existsSync(disks) ? fs.readdirSync(disks) : []) {
@@ -28,6 +31,14 @@ export function finishRestore(dataDir: string): void {
     moveIfPresent(markFileOf(committed, member), markFileOf(dataDir, member))
   }
   fs.rmSync(committed, { recursive: true, force: true })
+}
+
+/** A restore saves the present state before it commits, so the members still have what an unfinished copy lacks. */
+function removeUnfinishedBackups(dataDir: string): void {
+  const folder = backupsDirOf(dataDir)
+  if (fs.statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) return
+  const names = fs.readdirSync(folder).filter(name => unfinishedBackup.test(name))
+  for (const name of names) fs.rmSync(path.join(folder, name), { recursive: true, force: true })
 }
 
 function moveIfPresent(from: string, to: string): void {

@@ -1,5 +1,5 @@
 // Handles `kabuki node add` and `remove`. A rejected request changes nothing. The pods of a removed node are deleted
-// only after everything on it has stopped.
+// only after everything on it has stopped, and its volumes are kept.
 
 import { memberOf } from '../../../kubernetes/names/index.js'
 import {
@@ -13,6 +13,7 @@ import {
   workerMachineName,
   zoneLabel
 } from '../../../kubernetes/topology/index.js'
+import { volumesFolderOf } from '../kept-volumes.js'
 import type { ClusterActors } from '../read-only-cluster-views.js'
 import { callApi, formatApiTime, requireSuccess } from '../root-api-client.js'
 import type { ChangeableCluster } from './start-stop-machines.js'
@@ -34,6 +35,8 @@ export interface NodeOptions {
 export interface NodeChanged {
   readonly name: string
   readonly done: string
+  /** The folder with the volumes that a removed node has left, or that an added one has found. */
+  readonly keptVolumes?: string | undefined
 }
 
 export interface ListResponse {
@@ -61,6 +64,7 @@ export async function addNode(cluster: ChangeableCluster, options: NodeOptions):
   const kubeletLabels = Object.entries(node.labels).filter(
     ([key]) => key === zoneLabel || !/(^|\.)(kubernetes|k8s)\.io\//.test(key)
   )
+  const keptVolumes = volumesFolderOf(cluster.runtime.dataDir, name)
   await changeMachines(cluster, withNode(nodeChanges, { ...node, labels: Object.fromEntries(kubeletLabels) }))
   // NodeRestriction forbids a kubelet to set most Kubernetes labels, such as a role, on its own Node. So we add those
   // through the API.
@@ -69,7 +73,9 @@ export async function addNode(cluster: ChangeableCluster, options: NodeOptions):
     requireSuccess(labelled, `${name} was added, but lacks labels, which \`kubectl label\` can add`)
   }
   const zone = node.labels[zoneLabel]
-  return { name, done: `added ${name}${zone === undefined ? '' : ` in zone ${zone}`}; it is ready` }
+  const lines = [`added ${name}${zone === undefined ? '' : ` in zone ${zone}`}; it is ready`]
+  if (keptVolumes !== undefined) lines.push(`it has the volumes of the earlier ${name}, in`, `  ${keptVolumes}`)
+  return { name, done: lines.join('\n'), keptVolumes }
 }
 
 export async function removeNode(
@@ -86,10 +92,12 @@ export async function removeNode(
     `${name} has stopped, but its Node remains: run \`kubectl delete node ${name}\``
   )
   const count = await deletePods(cluster, name)
-  return {
-    name,
-    done: `removed ${name}${count === 0 ? '' : `, and deleted its ${count === 1 ? 'pod' : `${count} pods`}`}`
-  }
+  const pods = count === 1 ? 'pod' : `${count} pods`
+  const lines = [count === 0 ? `removed ${name}` : `removed ${name}, and deleted its ${pods}`]
+  const keptVolumes = volumesFolderOf(cluster.runtime.dataDir, name)
+  if (keptVolumes !== undefined)
+    lines.push('kept its volumes in', `  ${keptVolumes}`, `to use them again, run \`kabuki node add ${name}\``)
+  return { name, done: lines.join('\n'), keptVolumes }
 }
 
 const runningNodes = ({ config, nodeChanges, member }: ChangeableCluster): string[] =>

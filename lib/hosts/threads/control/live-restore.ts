@@ -5,6 +5,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { runSteps } from '../../../faults/threads/index.js'
+import { replaceFile } from '../../../runtime/platform/index.js'
 import type { SnapshotContent, StoppedStore } from '../../../store/member/index.js'
 import {
   planRestore,
@@ -12,11 +13,12 @@ import {
   type RestoreSummary,
   type StoreOperator
 } from '../../../store/operations/index.js'
-import { readMembers, writeMember } from '../backup/member-files.js'
+import { explainFullDisk, readMembers, writeMember } from '../backup/member-files.js'
 import { saveContent } from '../backup/save.js'
 import { readBackup, summarizeSnapshot } from '../backup/snapshot-file.js'
-import { commitRestore, finishRestore, stagingDirOf } from '../backup/staged-restore.js'
+import { backupsDirOf, commitRestore, finishRestore, stagingDirOf } from '../backup/staged-restore.js'
 import type { FaultDriver } from '../faults/fault-injector-driver.js'
+import { volumesMissingFrom } from '../kept-volumes.js'
 import type { ResetBaseline, ResettableCluster } from './reset-to-baseline.js'
 
 export interface RestorableCluster extends ResettableCluster {
@@ -32,6 +34,7 @@ export class LiveRestore {
   readonly #cluster: RestorableCluster
   readonly #operator: StoreOperator
   readonly #operation: RestoreOperation
+  #isCommitting = false
 
   constructor(cluster: RestorableCluster, operator: StoreOperator, operation: RestoreOperation) {
     this.#cluster = cluster
@@ -50,8 +53,9 @@ export class LiveRestore {
     try {
       await runSteps(injector.stopComponents(members, id))
       return { ...(await this.#replaceData(id, members, backup)), heldMembers }
-    } catch (error) {
-      history.failRestore(id, (error as Error).message)
+    } catch (cause) {
+      const error = this.#isCommitting ? (cause as Error) : explainFullDisk(cause, this.#cluster.dataDir)
+      history.failRestore(id, error.message)
       throw error
     } finally {
       finishRestore(this.#cluster.dataDir)
@@ -78,16 +82,18 @@ export class LiveRestore {
     await this.#enter('saving the present state')
     const present = readMembers(dataDir)
     const saved = await this.#savePresent(present, members)
+    const keptVolumes = volumesMissingFrom(dataDir, backup)
     const plan = planRestore({ clusterId, members, present, backup, bump: this.#operation.bumpRevision })
     for (const member of plan.members) {
       await this.#enter(`writing ${member}`)
       writeMember(stagingDirOf(dataDir), member, plan.filesOf(member))
     }
+    this.#isCommitting = true
     commitRestore(dataDir)
     if (this.#cluster.baseline !== undefined) this.#cluster.baseline.isOutdated = true
     this.#operator.history.recordRestore({ ...plan.entry, id })
     const { revision, backupRevision } = plan.entry
-    return { revision, backupRevision, previousRevision: present.content?.mvcc.revision, ...saved }
+    return { revision, backupRevision, previousRevision: present.content?.mvcc.revision, keptVolumes, ...saved }
   }
 
   /** If the members have lost files, the remaining ones are kept too. */
@@ -96,17 +102,20 @@ export class LiveRestore {
     members: readonly string[]
   ): Promise<Pick<RestoreSummary, 'previousFile' | 'previousDisks'>> {
     const { dataDir } = this.#cluster
-    const folder = path.resolve(dataDir, 'backups')
+    const folder = backupsDirOf(dataDir)
     const name = path.join(folder, `before-restore-${new Date().toISOString().replaceAll(/[-:]/g, '')}`)
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 })
     if (content !== undefined) await saveContent(`${name}.db`, content)
     const previousFile = content && `${name}.db`
     if (loss === undefined) return { previousFile }
+    const copy = `${name}.part`
     for (const member of members) {
       const disk = path.join(dataDir, 'disks', member)
-      if (fs.existsSync(disk)) fs.cpSync(disk, path.join(name, member), { recursive: true })
+      if (fs.existsSync(disk)) fs.cpSync(disk, path.join(copy, member), { recursive: true })
     }
-    return { previousFile, previousDisks: fs.existsSync(name) ? name : undefined }
+    if (!fs.existsSync(copy)) return { previousFile }
+    replaceFile(copy, name)
+    return { previousFile, previousDisks: name }
   }
 
   async #enter(phase: string): Promise<void> {

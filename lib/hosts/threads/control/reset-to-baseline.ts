@@ -16,8 +16,10 @@ import type {
   StoreRef,
   StoreTxnResponse
 } from '../../../store/storage/index.js'
+import { volumeKeyPrefix } from '../kept-volumes.js'
 import type { ClockFollowers } from './clock-follower-coordinator.js'
 import type { RequestHistory } from './request-history.js'
+import { deleteVolumes, findDeletableVolumes } from './reset-volumes.js'
 import type { ChangeableCluster } from './start-stop-machines.js'
 import { runningStoreMembers } from './store-members.js'
 import { backOffSkipsMax } from './wait-until-idle.js'
@@ -175,6 +177,10 @@ async function restoreBaseline(cluster: ResettableCluster, baseline: ResetBaseli
     keysOnly: true
   })
   const ops = restoreOps(baseline, kvs)
+  const addedVolumes = kvs
+    .filter(({ key }) => key.startsWith(volumeKeyPrefix) && !baseline.values.has(key))
+    .map(({ key }) => key.slice(volumeKeyPrefix.length))
+  const deletable = addedVolumes.length === 0 ? [] : await findDeletableVolumes(cluster, addedVolumes)
   baseline.since = revision
   for (let at = 0; at < ops.length; at += opsPerTxn) {
     const success = ops.slice(at, at + opsPerTxn)
@@ -183,6 +189,7 @@ async function restoreBaseline(cluster: ResettableCluster, baseline: ResetBaseli
     ).revision
     for (const op of success) if (op.type === 'put') baseline.restored.set(op.key, baseline.since)
   }
+  deleteVolumes(cluster, deletable)
   return ops.length > 0
 }
 

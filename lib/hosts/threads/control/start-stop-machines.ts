@@ -12,7 +12,7 @@ import {
 } from '../../../kubernetes/topology/index.js'
 import { machineOf, type Ref } from '../../../runtime/actor/index.js'
 import { errorWithCode, waitTimeoutCode } from '../../../runtime/std/index.js'
-import { wipeDisk } from '../data-dir.js'
+import { wipeDiskExceptVolumes } from '../data-dir.js'
 import type { ClusterWithFaults } from '../faults/fault-injector-driver.js'
 import { applyPodConditions } from '../faults/pod-faults.js'
 
@@ -104,7 +104,7 @@ async function startNode(cluster: ChangeableCluster, machine: MachineSpec): Prom
 
 /**
  * Kills the machine's actors instead of stopping them, because an actor that is paused or has lost power would never
- * stop by itself.
+ * stop by itself. Its volumes stay on its disk, where a later node of the same name finds them.
  */
 export async function removeMachine(cluster: ChangeableCluster, machine: string, reason: string): Promise<void> {
   const { runtime } = cluster
@@ -120,7 +120,7 @@ export async function removeMachine(cluster: ChangeableCluster, machine: string,
   }
   runtime.archive?.retired(address => machineOf(address) === machine, 'it was removed from the cluster')
   await healFaultsOn(cluster, machine)
-  wipeDisk(runtime.dataDir, machine)
+  wipeDiskExceptVolumes(runtime.dataDir, machine)
 }
 
 /**

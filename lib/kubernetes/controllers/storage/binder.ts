@@ -8,7 +8,13 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type EventRecorder, indexers, resources } from '../../client/index.js'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../kinds/index.js'
 import { deepEqual, formatTime, objectKey } from '../../object/index.js'
-import { claimKeyOf, claimNamesOf, isVolumeBoundToClaim, volumeAnnotations } from '../../volumes/index.js'
+import {
+  claimKeyOf,
+  claimNamesOf,
+  isVolumeBoundToClaim,
+  localProvisioners,
+  volumeAnnotations
+} from '../../volumes/index.js'
 import {
   type ControllerDefinition,
   type ControllerScope,
@@ -16,7 +22,6 @@ import {
   type ReconcileResult
 } from '../controller-framework.js'
 import { type ClaimEvent, planClaim } from './claim-plan.js'
-import { localProvisioners } from './provisioner.js'
 import { explainReclaim, explainRelease, holdOfClaim } from './storage-reasons.js'
 import { planVolume } from './volume-plan.js'
 

@@ -7,14 +7,13 @@ import { type EventRecorder, resources } from '../../client/index.js'
 import type { PersistentVolumeClaim } from '../../kinds/index.js'
 import { faultyProvisioner } from '../../names/index.js'
 import { compareQuantities, quantity } from '../../object/index.js'
-import { volumeAnnotations } from '../../volumes/index.js'
+import { localProvisioners, volumeAnnotations } from '../../volumes/index.js'
 import {
   type ControllerDefinition,
   type ControllerScope,
   doneOrRetry,
   type ReconcileResult
 } from '../controller-framework.js'
-import { localProvisioners } from './provisioner.js'
 
 export const volumeExpander: ControllerDefinition = {
   name: 'expand-controller',

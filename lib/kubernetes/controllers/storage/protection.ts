@@ -1,12 +1,15 @@
 // Removes the protection finalizer from claims, volumes and VolumeAttributesClasses that are being deleted and are no
 // longer in use. Upstream has three controllers for this (persistentvolumeclaim-, persistentvolume- and
 // volumeattributesclass-protection-controller).
+//
+// A released volume of the local provisioner also stays until its node has been asked to delete the files. So they are
+// deleted even if the PersistentVolume was deleted before its claim.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type Hold, nameInSentence, type Resource, resources } from '../../client/index.js'
+import { type Hold, isNotFound, nameInSentence, type Resource, resources } from '../../client/index.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod, VolumeAttributesClass } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
-import { claimNamesOf } from '../../volumes/index.js'
+import { claimNamesOf, deletionAnnotationOf, isReleasedForDeletion, localVolumeOf } from '../../volumes/index.js'
 import {
   type ControllerDefinition,
   type ControllerScope,
@@ -15,7 +18,7 @@ import {
   type ReconcileResult
 } from '../controller-framework.js'
 import { objectOf } from '../reasons.js'
-import { claimOfVolume } from './storage-reasons.js'
+import { claimOfVolume, explainReclaim } from './storage-reasons.js'
 
 export const storageProtectionController: ControllerDefinition = {
   name: 'storage-protection-controller',
@@ -46,7 +49,7 @@ class StorageProtectionController {
     const volumes = scope.reconcileEach({
       resource: resources.persistentVolumes,
       filter: isDeletedAndUnbound,
-      reconcile: volume => this.#removeFinalizer(resources.persistentVolumes, volume, volumeFinalizer)
+      reconcile: volume => this.#releaseVolume(volume)
     })
     scope.informer({ resource: resources.pods }).addHandler({
       delete: pod => {
@@ -93,6 +96,27 @@ class StorageProtectionController {
       { reason: users.length === 0 ? 'no pod used it' : 'only pods without a node used it' },
       this.#removeFinalizer(resources.persistentVolumeClaims, claim, claimFinalizer)
     )
+  }
+
+  *#releaseVolume(volume: PersistentVolume): Flow<ReconcileResult> {
+    if (!(yield* this.#requestFileDeletion(volume))) return 'retry'
+    return yield* this.#removeFinalizer(resources.persistentVolumes, volume, volumeFinalizer)
+  }
+
+  /** Returns false if it must be repeated. The files of a node that has left the cluster are kept. */
+  *#requestFileDeletion(cached: PersistentVolume): Flow<boolean> {
+    const local = localVolumeOf(cached)
+    const isProtected = cached.metadata.finalizers?.includes(volumeFinalizer) === true
+    if (local === undefined || !isProtected || !isReleasedForDeletion(cached)) return true
+    // The cache may have missed a change of the policy, or a restore.
+    const { client } = this.#scope
+    const current = yield* client.get(resources.persistentVolumes, { name: cached.metadata.name ?? '' })
+    if (!current.ok) return isNotFound(current)
+    if (!isReleasedForDeletion(current.value)) return true
+    const patch = { metadata: { annotations: { [deletionAnnotationOf(cached)]: local.name } } }
+    const request = client.patch(resources.nodes, { name: local.node }, patch)
+    const patched = yield* this.#scope.because(explainReclaim(cached), request)
+    return patched.ok || isNotFound(patched)
   }
 
   *#removeFinalizer<T extends ProtectedObject>(

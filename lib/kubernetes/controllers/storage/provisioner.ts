@@ -1,5 +1,5 @@
 // Provisions volumes as directories on nodes, like local-path-provisioner in kind. A volume with the reclaim policy
-// Delete is deleted once its claim is gone.
+// Delete is deleted once its claim is gone, and protection.ts then has its node delete the files.
 //
 // A volume is usable on one node only. This is the node of the first pod if the storage class waits for a consumer, and
 // otherwise any schedulable node without taints.
@@ -10,8 +10,17 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type EventRecorder, resources } from '../../client/index.js'
 import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '../../kinds/index.js'
-import { faultyProvisioner, isKabukiNodeName } from '../../names/index.js'
-import { claimKeyOf, classNameOf, isDelayedBinding, localVolumesPath, volumeAnnotations } from '../../volumes/index.js'
+import { isKabukiNodeName } from '../../names/index.js'
+import {
+  claimKeyOf,
+  classNameOf,
+  isDelayedBinding,
+  isReleasedForDeletion,
+  localProvisioners,
+  localVolumesPath,
+  nodeOfVolume,
+  volumeAnnotations
+} from '../../volumes/index.js'
 import {
   type ControllerDefinition,
   type ControllerScope,
@@ -20,17 +29,6 @@ import {
 } from '../controller-framework.js'
 import { holdOfFailedRequest } from '../reasons.js'
 import { explainReclaim } from './storage-reasons.js'
-
-/**
- * The names of the local provisioner in kind, minikube and Docker Desktop. Manifests written for those tools use these
- * names in their storage classes. The last one is kabuki's own, and the kubelet mounts its volumes differently.
- */
-export const localProvisioners: ReadonlySet<string> = new Set([
-  'rancher.io/local-path',
-  'k8s.io/minikube-hostpath',
-  'docker.io/hostpath',
-  faultyProvisioner
-])
 
 export const volumeProvisioner: ControllerDefinition = {
   name: 'local-path-provisioner',
@@ -134,8 +132,8 @@ class VolumeProvisioner {
 
   *#delete(name: string): Flow<ReconcileResult> {
     const volume = this.#volumes.store.get(name)
-    if (volume?.status?.phase !== 'Released' || volume.spec.persistentVolumeReclaimPolicy !== 'Delete') return 'done'
-    const [node] = volume.spec.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values ?? []
+    if (volume === undefined || !isReleasedForDeletion(volume)) return 'done'
+    const node = nodeOfVolume(volume)
     if (volume.metadata.deletionTimestamp !== undefined || (node !== undefined && this.#isExternalNode(node)))
       return 'done'
     const deletion = this.#scope.client.delete(resources.persistentVolumes, volume.metadata)

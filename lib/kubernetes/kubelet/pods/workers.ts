@@ -12,7 +12,6 @@ import type { PodFault } from '../pod-faults.js'
 import type { PodHost } from '../pod-worker-dependencies.js'
 import { ProbeMetrics } from '../probes/probe-metrics.js'
 import { isTerminal } from '../status/phase.js'
-import { LocalVolumeCleaner } from '../volumes/local-volume-cleaner.js'
 import { reportUnregisteredSources } from '../volumes/unregistered-sources.js'
 import { PodWorker } from './worker.js'
 
@@ -29,10 +28,7 @@ export class PodWorkers {
   /** `setTimer` must schedule a call of `wake` after the given delay in cluster time, replacing any earlier timer. */
   constructor(
     ctx: ClientContext,
-    host: Omit<
-      PodHost,
-      'runtime' | 'load' | 'startedMs' | 'leftoverVolumes' | 'probeCounts' | 'resize' | 'wakeAt' | 'released'
-    >,
+    host: Omit<PodHost, 'runtime' | 'load' | 'startedMs' | 'probeCounts' | 'resize' | 'wakeAt' | 'released'>,
     pressure: NodePressure,
     setTimer: (delayMs: number) => void
   ) {
@@ -45,7 +41,6 @@ export class PodWorkers {
       runtime: host.runtimes.defaultRuntime,
       load: this.#admission.load,
       startedMs: host.ctx.clusterMs,
-      leftoverVolumes: new LocalVolumeCleaner(),
       probeCounts: this.probeMetrics,
       resize: pod => this.#admission.resize(pod),
       wakeAt: (uid, atMs) => this.#wakeAt(uid, atMs),

@@ -4,7 +4,7 @@
 import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '../../kinds/index.js'
 import { faultyProvisioner } from '../../names/index.js'
 import { quantity, unitValue } from '../../object/index.js'
-import { isClaimOwnedBy, isFullyBound, volumeAnnotations } from '../../volumes/index.js'
+import { isClaimOwnedBy, isFullyBound, localPath, volumeAnnotations } from '../../volumes/index.js'
 
 export interface ClaimedVolume {
   readonly claim: PersistentVolumeClaim
@@ -60,9 +60,6 @@ export function resolveClaimLocation(
   const kind = Object.keys(spec).find(field => !nonSourceFields.has(field))
   return { error: `volumes of kind ${kind} are not supported by this node's runtime` }
 }
-
-export const localPath = ({ spec }: PersistentVolume): string | undefined =>
-  (spec.local as { readonly path?: string } | undefined)?.path
 
 /**
  * Returns an error message if a container lists a block volume in `volumeMounts`, or a file system volume in

@@ -1,49 +1,84 @@
-// Removes the files of a locally provisioned volume from this node once its PersistentVolume has been deleted. In kind
-// (Kubernetes in Docker), a pod of the provisioner does this.
+// Deletes the files of the local provisioner's volumes when an annotation on the Node asks for it. In kind (Kubernetes
+// in Docker), a pod of the provisioner does this.
 //
-// If the last observed reclaim policy was not `Delete`, the files are kept for a new PersistentVolume with the same
-// path. A restarted kubelet tracks only the volumes that its pods use, so other volumes remain until the cluster ends.
+// A PersistentVolume that is missing is no reason to delete anything, because a restore may bring it back.
 
 import { type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
-import { isNotFound, resources } from '../../client/index.js'
-import type { PersistentVolume } from '../../kinds/index.js'
-import type { PodHost } from '../pod-worker-dependencies.js'
+import {
+  type ApiClient,
+  BackOff,
+  type ClientContext,
+  type Informer,
+  isNotFound,
+  resources
+} from '../../client/index.js'
+import type { Node } from '../../kinds/index.js'
+import { deletionRequestsOf } from '../../volumes/index.js'
+import type { NodeRuntimes } from '../node/runtime-selection.js'
 
-type Host = Pick<PodHost, 'ctx' | 'client' | 'runtime'>
-
-interface WatchedVolume {
-  volume: PersistentVolume // The last observed version of the PersistentVolume.
-  run?: FlowHandle
+interface CleanerDependencies {
+  readonly ctx: ClientContext
+  readonly client: ApiClient
+  readonly node: string
+  readonly nodeCache: Informer<Node>
+  readonly runtimes: NodeRuntimes
 }
 
-const pollMs = { min: 1_000, max: 60_000 }
+const retryMs = { baseMs: 500, maxMs: 30_000 }
 
 export class LocalVolumeCleaner {
-  readonly #watched = new Map<string, WatchedVolume>()
+  readonly #dependencies: CleanerDependencies
+  #run: FlowHandle | undefined
+  #hasNewRequests = false
 
-  /** `name` is the volume's name on the node. */
-  watch(host: Host, name: string, volume: PersistentVolume): void {
-    this.#watched.get(name)?.run?.cancel()
-    this.#watched.set(name, { volume })
-    this.checkNow(host, name)
+  constructor(dependencies: CleanerDependencies) {
+    this.#dependencies = dependencies
+    dependencies.nodeCache.addHandler({
+      add: node => this.#handleNode(node),
+      update: (_, node) => this.#handleNode(node)
+    })
   }
 
-  /** Checks a watched volume immediately, and then with exponential back-off. */
-  checkNow(host: Host, name: string): void {
-    const watched = this.#watched.get(name)
-    if (watched === undefined) return
-    watched.run?.cancel()
-    watched.run = host.ctx.run(this.#removeWhenDeleted(host, name, watched))
-  }
-
-  *#removeWhenDeleted({ client, runtime }: Host, name: string, watched: WatchedVolume): Flow<void> {
-    for (let delayMs = pollMs.min; ; delayMs = Math.min(delayMs * 2, pollMs.max)) {
-      const found = yield* client.get(resources.persistentVolumes, { name: watched.volume.metadata.name ?? '' })
-      if (isNotFound(found)) break
-      if (found.ok) watched.volume = found.value
-      yield* sleep('monotonic', delayMs)
+  /** Returns whether the files are gone. Any of the node's runtimes may have the volume open. */
+  *deleteFiles(name: string): Flow<boolean> {
+    for (const runtime of this.#dependencies.runtimes.all) {
+      const removed = yield* runtime.removeVolume(name)
+      if (!removed.ok) return false
     }
-    this.#watched.delete(name)
-    if (watched.volume.spec.persistentVolumeReclaimPolicy === 'Delete') runtime.removeVolume(name)
+    return true
+  }
+
+  #handleNode(node: Node): void {
+    if (deletionRequestsOf(node).length === 0) return
+    this.#hasNewRequests = true
+    if (this.#run?.done !== false) this.#run = this.#dependencies.ctx.run(this.#serveAll())
+  }
+
+  *#serveAll(): Flow<void> {
+    const backOff = new BackOff(retryMs, this.#dependencies.ctx.random)
+    while (this.#hasNewRequests) {
+      this.#hasNewRequests = false
+      while (!(yield* this.#serveOnce())) yield* sleep('monotonic', backOff.nextMs())
+    }
+  }
+
+  /** Reads the Node again, because after a restore the cache can have a request that the store has lost. */
+  *#serveOnce(): Flow<boolean> {
+    const { client, node } = this.#dependencies
+    const found = yield* client.get(resources.nodes, { name: node })
+    if (!found.ok) return isNotFound(found)
+    let isServed = true
+    for (const [annotation, name] of deletionRequestsOf(found.value)) {
+      if (!(yield* this.#serve(annotation, name))) isServed = false
+    }
+    return isServed
+  }
+
+  *#serve(annotation: string, name: string): Flow<boolean> {
+    const { client, node } = this.#dependencies
+    if (!(yield* this.deleteFiles(name))) return false
+    const patch = { metadata: { annotations: { [annotation]: null } } }
+    const patched = yield* client.patch(resources.nodes, { name: node }, patch)
+    return patched.ok
   }
 }

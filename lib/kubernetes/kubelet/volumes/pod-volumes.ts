@@ -5,14 +5,14 @@ import { type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.
 import { getOwn } from '../../../runtime/std/index.js'
 import { BackOff, resources } from '../../client/index.js'
 import type { PersistentVolume, Pod, Volume } from '../../kinds/index.js'
-import { claimNameOf, claimNamesOf, localVolumesPath } from '../../volumes/index.js'
+import { claimNameOf, claimNamesOf, localPath, localVolumesPath } from '../../volumes/index.js'
 import { resolvedFlow, type VolumeFiles } from '../container-runtime-interface.js'
 import { cacheSyncFailure, type ProjectedKind, type ProjectedObject } from '../inputs/configmap-secret-watches.js'
 import { downwardApiContext, type FetchedToken, fetchToken } from '../inputs/fetch-volume-and-env-sources.js'
 import { withMissingInputHint } from '../inputs/missing-input-hint.js'
 import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 import { CertificateSources, hasCertificates } from './certificate-sources.js'
-import { type ClaimedVolume, localPath } from './claimed-volume.js'
+import type { ClaimedVolume } from './claimed-volume.js'
 import { CsiVolumes } from './csi-volumes.js'
 import { describeDataLoss } from './data-loss-warning.js'
 import { type ExpandableVolume, expandVolume } from './expansion.js'
@@ -100,7 +100,6 @@ export class PodVolumes {
     const result = built.ok ? yield* this.#provide(built) : built
     if (result.ok) this.#files ??= result.volumes
     else this.#reportFailure(result)
-    for (const { of: volumeName, name } of result.ok ? result.volumes : []) this.#watchForCleanup(volumeName, name)
     if (result.ok && this.#expandableVolumes().length > 0) this.#expanding ??= this.#host.ctx.run(this.#expandLoop())
     if (this.#tokens.size > 0) this.#renewing ??= this.#host.ctx.run(this.#renew())
     return result.ok
@@ -110,14 +109,6 @@ export class PodVolumes {
   #rebuild(lastFiles: readonly VolumeFiles[]): VolumesResult {
     const built = this.#build()
     return built.ok ? built : { ok: true, volumes: lastFiles }
-  }
-
-  /** Arranges for a volume of the local provisioner to be removed when its PersistentVolume is deleted. */
-  #watchForCleanup(volumeName: string | undefined, name: string): void {
-    const persistent = this.#persistent(volumeName)
-    const path = persistent && (persistent.spec.hostPath?.path ?? localPath(persistent))
-    if (persistent !== undefined && path?.startsWith(`${localVolumesPath}/`) === true)
-      this.#host.leftoverVolumes.watch(this.#host, name, persistent)
   }
 
   /** Returns the PersistentVolume that backs the named volume of the pod. */
@@ -264,8 +255,6 @@ export class PodVolumes {
     this.#resuming?.cancel()
     this.#certificates?.release()
     this.#certificates = undefined
-    // The volume's claim can be deleted now that the pod has released it.
-    for (const { name } of this.#files ?? []) this.#host.leftoverVolumes.checkNow(this.#host, name)
   }
 
   /**

@@ -15,7 +15,7 @@ import {
 } from '../../container-environment/index.js'
 import type { DownwardFile, KeyToPath, Pod, ProjectedSource, Volume } from '../../kinds/index.js'
 import { quantity, setOwn, unitValue } from '../../object/index.js'
-import { claimNameOf, localVolumesPath } from '../../volumes/index.js'
+import { claimNameOf, localVolumeName, localVolumesPath } from '../../volumes/index.js'
 import type { VolumeFiles } from '../container-runtime-interface.js'
 import { defaultHandlers } from '../node/runtime-handlers.js'
 import type { PublishedVolume } from '../plugins/csi/csi-drivers.js'
@@ -164,7 +164,7 @@ function locationOf(pod: Pod, volume: Volume, { claim, publishedOf }: VolumeSour
   const device = isBlock && { at: 'device', devices: { device: capacityBytes } }
   if (location.isFaulty === true) return { ...faultyLocationOf(pod, name ?? '', location), ...device }
   return {
-    name: `host${path}`,
+    name: localVolumeName(path, false),
     nodePath: path,
     lasts: true,
     ...(capacityBytes > 0 && { bytesMax: capacityBytes }),
@@ -172,11 +172,10 @@ function locationOf(pod: Pod, volume: Volume, { claim, publishedOf }: VolumeSour
   }
 }
 
-/** The volume's name differs from that of a hostPath with the same path, which must not reach its files. */
 function faultyLocationOf({ metadata }: Pod, claim: string, { path, capacityBytes }: ClaimLocation): VolumeLocation {
   const { uid = '', namespace = '', name = '', labels = {} } = metadata
   const faulty = { name: `${namespace}/${claim}`, capacityBytes, pod: { uid, namespace, name, labels } }
-  return { name: `faulty${path}`, nodePath: path, lasts: true, faulty }
+  return { name: localVolumeName(path, true), nodePath: path, lasts: true, faulty }
 }
 
 const hostPathLocation = ({ hostPath }: Volume): ClaimLocation => ({

@@ -78,11 +78,12 @@ const aggregationLabel = (name: string): string => `rbac.authorization.k8s.io/ag
 /** The permissions that kabuki's controllers need in addition to their upstream roles. */
 const kabukiControllerRules: RulesByRole = {
   // These controllers each replace several upstream ones. The first also maintains Endpoints, and the second also
-  // protects volumes and their classes.
+  // protects volumes and their classes, and asks nodes to delete the files of released volumes.
   'endpointslice-controller': controllerRoleRules['endpoint-controller'] ?? [],
   'pvc-protection-controller': [
     ...(controllerRoleRules['pv-protection-controller'] ?? []),
-    ...(controllerRoleRules['volumeattributesclass-protection-controller'] ?? [])
+    ...(controllerRoleRules['volumeattributesclass-protection-controller'] ?? []),
+    rule('patch', 'core', 'nodes')
   ],
   // Upstream's controllers do not need these rules, because they share the watches of the controller manager, which may
   // list everything.
