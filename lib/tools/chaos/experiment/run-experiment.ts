@@ -401,7 +401,8 @@ export class ExperimentRun {
         : runConcurrently(step.steps.map(child => this.#runStep(child)))
     this.#activity = step.name
     const { executor } = this.#context
-    const task = this.#measurer.run(step, executed => executor.execute(executed))
+    const clusterElapsedMs = (): number => toClusterMs(this.#clock(), this.elapsedMs)
+    const task = this.#measurer.run(step, executed => executor.execute(executed, clusterElapsedMs))
     yield* this.#recordCheck(step, this.#hasOmittedStep ? withErrorAsResult(step, task) : task)
     this.#hasOmittedStep ||= step.isOmitted === true
     return this.#checks.get(step)?.result === 'passed' || (step.verb === 'drain' && step.continues === true)

@@ -205,10 +205,11 @@ export class StepExecutor {
       .sort((a, b) => a.atMs - b.atMs)
   }
 
-  *execute(step: ExecutedStep): Task<ConditionResult> {
+  /** `elapsedMs` reads the time since the first step on the cluster's clock. */
+  *execute(step: ExecutedStep, elapsedMs: () => number): Task<ConditionResult> {
     const disruption = { step, atMs: this.#host.nowMs(), isFinished: false }
     if (['drain', 'delete', 'store'].includes(step.verb)) this.disruptions.push(disruption)
-    const result = yield* this.#execute(step)
+    const result = yield* this.#execute(step, elapsedMs)
     disruption.isFinished = true
     if (step.verb.startsWith('await') || ['sleep', 'wait', 'expect', 'why'].includes(step.verb)) return result
     this.lastActionMs = this.#host.nowMs()
@@ -224,7 +225,7 @@ export class StepExecutor {
     return result
   }
 
-  *#execute(step: ExecutedStep): Task<ConditionResult> {
+  *#execute(step: ExecutedStep, elapsedMs: () => number): Task<ConditionResult> {
     const [host, observer] = [this.#host, this.#observer]
     switch (step.verb) {
       case 'fault':
@@ -258,7 +259,7 @@ export class StepExecutor {
       case 'store':
         return yield* operateStore(host, step)
       case 'why':
-        return yield* askWhy(host, this.#client, step)
+        return yield* askWhy(host, this.#client, step, elapsedMs)
       case 'run':
         return yield* this.#runCommand(step)
       default:

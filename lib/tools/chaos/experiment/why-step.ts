@@ -6,6 +6,7 @@ import { type ExperimentApiClient, selectAll } from './api-client.js'
 import { awaitResult, type ExperimentHost, ExperimentRunError, type Task } from './cluster-interface.js'
 import type { ConditionResult } from './expected-condition.js'
 import type { ActionStep } from './experiment.js'
+import { formatSeconds } from './timeline.js'
 
 /** The report indents a step's details. */
 const width = 68
@@ -23,10 +24,28 @@ function* resolveTarget(client: ExperimentApiClient, { target, namespace }: WhyS
   return name === undefined ? target : `${resource}/${name}`
 }
 
-export function* askWhy(host: ExperimentHost, client: ExperimentApiClient, step: WhyStep): Task<ConditionResult> {
+/** Returns the time of the run's first step on the cluster's clock. */
+function* findStartMs(host: ExperimentHost, elapsedMs: () => number): Task<number> {
+  if (host.clusterMs !== undefined) return host.clusterMs() - elapsedMs()
+  if (host.history === undefined) throw new ExperimentRunError('this cluster records no causes')
+  const { nowMs } = yield* awaitResult(host.history())
+  return nowMs - elapsedMs()
+}
+
+/** The answer counts time from the first step, as the report does. `elapsedMs` reads that on the cluster's clock. */
+export function* askWhy(
+  host: ExperimentHost,
+  client: ExperimentApiClient,
+  step: WhyStep,
+  elapsedMs: () => number
+): Task<ConditionResult> {
   if (host.why === undefined) throw new ExperimentRunError('this cluster records no causes', step.path)
   const target = yield* resolveTarget(client, step)
-  const answer = formatExplanation(yield* awaitResult(host.why(target, step.namespace), step.path), { width })
+  const explanation = yield* awaitResult(host.why(target, step.namespace), step.path)
+  const startMs = yield* findStartMs(host, elapsedMs)
+  // The start is known only to the millisecond.
+  const formatMoment = (ms: number): string => (ms < startMs - 1 ? 'set-up' : formatSeconds(Math.max(0, ms - startMs)))
+  const answer = formatExplanation(explanation, { width, formatMoment })
   const flat = answer.replace(/\s+/g, ' ')
   const missing = step.contains.filter(text => !flat.includes(text))
   return {
