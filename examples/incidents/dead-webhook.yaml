@@ -44,7 +44,8 @@ steps:
               - { operations: [CREATE, UPDATE], apiGroups: ["*"], apiVersions: ["*"], resources: ["*"] }
   - wait: 2s
   - fault: { action: pause, targets: [pod/app=policy] }
-  - wait: { parts: controller-manager, where: { leads: true }, count: 0 }
+  - name: wait until the controller manager loses its Lease
+    wait: { parts: controller-manager, where: { leads: true }, count: 0 }
   - name: "symptom: no controller manager leads"
     expect: { parts: controller-manager, where: { leads: true }, count: 0 }
     for: 20s

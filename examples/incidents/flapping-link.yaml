@@ -22,19 +22,22 @@ steps:
   - name: "symptom: the store loses its leader"
     wait: { parts: store, where: { leads: true }, count: 0 }
     within: 5s
-  - wait: { parts: store, where: { standing: follower }, count: 2 }
+  - name: wait until the leader has two followers
+    wait: { parts: store, where: { standing: follower }, count: 2 }
   - wait: { calls: 5 }
   - fault: { action: partition, targets: [store:leader, store:follower], for: 2500ms }
   - name: "symptom: it loses the next leader too"
     wait: { parts: store, where: { leads: true }, count: 0 }
     within: 5s
-  - wait: { parts: store, where: { standing: follower }, count: 2 }
+  - name: wait until the leader has two followers
+    wait: { parts: store, where: { standing: follower }, count: 2 }
   - wait: { calls: 5 }
   - fault: { action: partition, targets: [store:leader, store:follower], for: 2500ms }
   - name: "symptom: it loses a third leader"
     wait: { parts: store, where: { leads: true }, count: 0 }
     within: 5s
-  - wait: { parts: store, where: { standing: follower }, count: 2 }
+  - name: wait until the leader has two followers
+    wait: { parts: store, where: { standing: follower }, count: 2 }
   - wait: { calls: 5 }
   - why: store
     contains: [without a pre-vote, partition]

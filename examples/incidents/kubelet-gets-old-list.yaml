@@ -38,7 +38,8 @@ steps:
     patch: node/worker-1
     with: { spec: { unschedulable: true, taints: [{ key: maintenance, effect: NoExecute }] } }
   - fault: { action: partition, targets: [control-1, control-0] }
-  - wait: { get: pod/db-0, where: { spec.nodeName: worker-2 }, condition: Ready }
+  - name: wait until db-0 is ready on worker-2
+    wait: { get: pod/db-0, where: { spec.nodeName: worker-2 }, condition: Ready }
   - fault: { action: kill, targets: [control-0/apiserver], for: 3s }
   - fault: { action: kill, targets: [worker-1], power: true }
   - wait: 8s

@@ -14,10 +14,13 @@ answer: No. Its renewals queue behind other writes and time out, so it exits aft
 cluster: { nodes: 1, stores: 1 }
 steps:
   - fault: { action: slow-disk, targets: [store], by: 3s, for: 40s }
-  - wait: { parts: controller-manager, where: { leads: true }, count: 0 }
-  - wait: { parts: controller-manager, where: { leads: true }, count: 1 }
+  - name: wait until the controller manager loses its Lease
+    wait: { parts: controller-manager, where: { leads: true }, count: 0 }
+  - name: wait until it leads again
+    wait: { parts: controller-manager, where: { leads: true }, count: 1 }
   - fault: { action: slow-disk, targets: [store], by: 3s, for: 40s }
-  - wait: { parts: controller-manager, where: { leads: true }, count: 0 }
+  - name: wait until it loses its Lease again
+    wait: { parts: controller-manager, where: { leads: true }, count: 0 }
   - name: "symptom: the controller manager has lost its Lease again"
     expect: { parts: controller-manager, where: { leads: true }, count: 0 }
     for: 15s

@@ -35,7 +35,8 @@ steps:
     within: 2m
   - wait: 10s
   - clock: 5m
-  - wait: { get: pod/db-0, unless: { metadata.deletionTimestamp: null } }
+  - name: wait until db-0 is Terminating
+    wait: { get: pod/db-0, unless: { metadata.deletionTimestamp: null } }
   - name: "symptom: the pod is still on the dead node a minute after its deletion"
     expect: { get: pod/db-0, where: { spec.nodeName: worker-1 } }
     for: 1m
