@@ -25,7 +25,7 @@ interface LinkedRun extends RunPlan {
   readonly untilUs?: number
 }
 
-/** The first action or step that only one of two runs has. */
+/** An action or a step that only one of two runs has. */
 export interface Divergence {
   readonly side: 'left' | 'right'
   readonly atUs: number
@@ -93,10 +93,10 @@ export function findRunEndUs({ deeds, at, untilUs }: LinkedRun): number | undefi
   return lastActionUs > (untilUs ?? at.atUs) ? lastActionUs + firstEffectsUs : untilUs
 }
 
-/** Returns undefined if both runs have the same actions and faults so far. */
-export function findDivergence(left: PlannedRun, right: PlannedRun): Divergence | undefined {
+/** Returns them in time order. There are none if both runs have the same actions and faults so far. */
+export function findDivergences(left: PlannedRun, right: PlannedRun): Divergence[] {
   const candidates = [...extrasOf('left', left, right), ...extrasOf('right', right, left)]
-  return candidates.filter(({ atUs }) => Number.isFinite(atUs)).sort((a, b) => a.atUs - b.atUs)[0]
+  return candidates.filter(({ atUs }) => Number.isFinite(atUs)).sort((a, b) => a.atUs - b.atUs)
 }
 
 /** An action's ID does not count, because a fork may have added it. */

@@ -13,7 +13,7 @@ export {
 export { findDecisiveStep, findOpeningUs } from './experiment-moments.js'
 export {
   type Divergence,
-  findDivergence,
+  findDivergences,
   findReportedFaults,
   findRunEndUs,
   type PlannedRun,

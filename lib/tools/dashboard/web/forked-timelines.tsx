@@ -10,8 +10,9 @@ import {
 } from '../../../observability/history/compare/index.js'
 import { abbreviateLongWords, componentsAt, formatDurationUs } from '../../../observability/history/story/index.js'
 import { shortChainOf } from '../../../observability/history/why/index.js'
+import { formatCount } from '../../../runtime/std/index.js'
 import { describeAction } from '../actions/index.js'
-import { type Divergence, findDivergence } from '../playground/index.js'
+import { type Divergence, findDivergences } from '../playground/index.js'
 import type { TimelineAxis, TimeWindow } from '../views/index.js'
 import type { DashboardState } from './dashboard-state.js'
 import { formatDisplayTime } from './format-time.js'
@@ -32,13 +33,15 @@ export interface ForkedTimelinesProps {
 type Side = FirstDifference['side']
 
 interface Comparison extends Partial<RunComparison> {
-  readonly divergence?: Divergence | undefined
+  readonly divergences: readonly Divergence[]
   /** Both runs have reached this time. */
   readonly untilUs: number
   readonly isPending?: boolean
 }
 
 const sides: readonly Side[] = ['left', 'right']
+const labelDivergencesMax = 3
+const titleDivergencesMax = 10
 const runNames = { left: 'Original', right: 'Fork' } as const
 
 const shownSideOf = ({ source }: DashboardState): Side => (source.runs?.isForkShown === true ? 'right' : 'left')
@@ -49,7 +52,8 @@ export function ForkedTimelines(props: ForkedTimelinesProps) {
     () => dashboard.historyVersion.value,
     () => compare(dashboard, otherHistory)
   ).value
-  const { divergence, difference } = comparison
+  const { divergences, difference } = comparison
+  const [divergence] = divergences
   const percentAt = (us: number): string => `${axis.fractionAt(us) * 100}%`
   const isVisible = (us: number): boolean => us >= visibleRange.fromUs && us <= visibleRange.toUs
   const shownSide = shownSideOf(dashboard)
@@ -65,11 +69,11 @@ export function ForkedTimelines(props: ForkedTimelinesProps) {
                 type="button"
                 class="quiet run-name"
                 aria-pressed={isShown}
-                title={`${runNames[side]}${describeSide(side, divergence)}`}
+                title={`${runNames[side]}${describeSide(side, divergences, titleDivergencesMax)}`}
                 onClick={() => isShown || dashboard.forks.switchRuns(dashboard.displayedUs.value)}
               >
                 <b>{runNames[side]}</b>
-                {describeSide(side, divergence)}
+                {describeSide(side, divergences, labelDivergencesMax)}
               </button>
               {isShown ? children : <OtherStrip {...props} />}
               {divergence !== undefined && isVisible(divergence.atUs) && (
@@ -127,26 +131,29 @@ function OtherStrip({ dashboard, otherHistory, visibleRange, axis }: ForkedTimel
 
 function compare({ source, history }: DashboardState, otherHistory: ClusterHistory): Comparison {
   const { shown, other, isForkShown } = source.runs as RunPair
-  if (other === undefined) return { untilUs: 0, isPending: true }
+  if (other === undefined) return { divergences: [], untilUs: 0, isPending: true }
   const order = <T,>(ofShown: T, ofOther: T): [T, T] => (isForkShown ? [ofOther, ofShown] : [ofShown, ofOther])
-  const divergence = findDivergence(...order<RunDescription>(shown, other))
+  const divergences = findDivergences(...order<RunDescription>(shown, other))
+  const [divergence] = divergences
   const untilUs = Math.min(shown.nowUs, other.nowUs)
-  if (!shown.hasArrived || !other.hasArrived) return { divergence, untilUs, isPending: true }
-  if (divergence === undefined || source.isSystem === true) return { divergence, untilUs }
+  if (!shown.hasArrived || !other.hasArrived) return { divergences, untilUs, isPending: true }
+  if (divergence === undefined || source.isSystem === true) return { divergences, untilUs }
   const [left, right] = order(history.causes.at(), otherHistory.causes.at())
-  return { divergence, untilUs, ...compareRuns({ left, right }, { fromUs: divergence.atUs, untilUs }) }
+  return { divergences, untilUs, ...compareRuns({ left, right }, { fromUs: divergence.atUs, untilUs }) }
 }
 
-function describeSide(side: Side, divergence: Divergence | undefined): string {
-  if (divergence === undefined) return ''
-  const { action, fault, atUs } = divergence
-  const text = abbreviateLongWords(fault?.text ?? (action === undefined ? '' : describeAction(action)))
-  return `, ${side === divergence.side ? 'with' : 'without'} “${text}” at ${formatDisplayTime(atUs)}`
+function describeSide(side: Side, divergences: readonly Divergence[], max: number): string {
+  const parts = divergences.slice(0, max).map(({ side: owner, action, fault, atUs }) => {
+    const text = abbreviateLongWords(fault?.text ?? (action === undefined ? '' : describeAction(action)))
+    return `, ${side === owner ? 'with' : 'without'} “${text}” at ${formatDisplayTime(atUs)}`
+  })
+  const more = divergences.length > max ? `, and ${formatCount(divergences.length - max, 'more difference')}` : ''
+  return parts.join('') + more
 }
 
-function describeSameness({ source }: DashboardState, { divergence, delay, untilUs, isPending }: Comparison): string {
+function describeSameness({ source }: DashboardState, { divergences, delay, untilUs, isPending }: Comparison): string {
   if (isPending === true) return 'The runs will be compared when both have been replayed.'
-  if (divergence === undefined) return 'Both runs have the same actions so far.'
+  if (divergences.length === 0) return 'Both runs have the same actions so far.'
   if (source.isSystem === true)
     return 'Only the runs of a cluster are compared. Switch between these to see how they differ.'
   if (delay !== undefined) {

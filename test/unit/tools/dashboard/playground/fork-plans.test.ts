@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import {
-  findDivergence,
+  findDivergences,
   findReportedFaults,
   formatLink,
   planWithout,
@@ -41,16 +41,14 @@ t.test('a fork lacks the fault, and the repairs that would have nothing to end',
   t.strictSame(planWithout({ deeds: [], without: [4], faults }, faults), { deeds: [], without: [2, 4] })
 })
 
-t.test('two runs diverge at the first action or step that only one of them has', async t => {
-  t.equal(findDivergence(runOf('1:cut:a'), runOf('1:cut:a')), undefined)
-  t.hasStrict(findDivergence(runOf('1:cut:a,5:cut:b'), runOf('1:cut:a,3:kill:c')), { side: 'right', atUs: 3000 })
-  t.hasStrict(findDivergence(runOf('1:cut:a,2:cut:b'), runOf('2:cut:b:id=cut-2')), { side: 'left', atUs: 1000 })
-  t.equal(findDivergence(runOf('2:cut:b'), runOf('2:cut:b:id=cut-2')), undefined, 'an ID is no difference')
+t.test('two runs diverge at each action or step that only one of them has', async t => {
+  const between = (left, right) => findDivergences(left, right).map(({ side, atUs }) => `${side} ${atUs}`)
+  t.strictSame(between(runOf('1:cut:a'), runOf('1:cut:a')), [])
+  t.strictSame(between(runOf('1:cut:a,5:cut:b'), runOf('1:cut:a,3:kill:c')), ['right 3000', 'left 5000'])
+  t.strictSame(between(runOf('1:cut:a,2:cut:b'), runOf('2:cut:b:id=cut-2')), ['left 1000'])
+  t.strictSame(between(runOf('2:cut:b'), runOf('2:cut:b:id=cut-2')), [], 'an ID is no difference')
   const faults = [stepFault(1, 100), stepFault(3, 900)]
-  t.hasStrict(findDivergence({ deeds: [], faults }, { deeds: [], without: [3], faults: [faults[0]] }), {
-    side: 'left',
-    atUs: 900
-  })
+  t.strictSame(between({ deeds: [], faults }, { deeds: [], without: [3], faults: [faults[0]] }), ['left 900'])
 })
 
 t.test('a sentence belongs to the next fault with the ID of its entry', async t => {
