@@ -111,7 +111,9 @@ export class Runtime implements ThreadDirectory {
     this.archive = options.isTraced === true ? new TraceArchive(() => this.#main.tracer?.nowUs() ?? 0) : undefined
     this.historyMemory = options.keepsHistory === true ? new SharedArrayBuffer(historyMemoryBytes) : undefined
     this.outages = new PowerOutages(this.where, this.facts, this.archive)
-    this.#clockController = new ClockController(this.clock, this.where, () => this.archive?.clock(this.clock))
+    this.#clockController = new ClockController(this.clock, this.where, isAdvancing =>
+      this.archive?.clock(this.clock, isAdvancing)
+    )
     this.#watchdog = new Watchdog(options.hungAfterMs ?? 10_000, name => void this.killThread(name, 'hung'))
   }
 

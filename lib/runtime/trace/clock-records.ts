@@ -34,6 +34,8 @@ function errorWithout(records: readonly ClockRecord[], index: number): number {
   const previous = records[index - 1] as ClockRecord
   const record = records[index] as ClockRecord
   const next = records[index + 1] as ClockRecord
+  // The start and the end of an advance go last.
+  if (record.isAdvancing !== previous.isAdvancing) return Number.MAX_VALUE
   const errorMsAt = (us: number): number => Math.abs(readClockMs(record, us) - readClockMs(previous, us))
   return Math.max(errorMsAt(record.atUs), errorMsAt(next.atUs)) * (next.atUs - record.atUs)
 }

@@ -10,10 +10,10 @@ import type { TraceHeader, TraceRecord } from './record.js'
 import { redactRecord } from './redaction/records.js'
 
 /**
- * Version 3 has no snapshot records, and its history has no actions or components. Version 2 has no history or calls
- * records, and version 1 also has no lines with batches of messages.
+ * Version 4 names a write only by its revision. Version 3 has no snapshot records, and its history has no actions or
+ * components. Version 2 has no history or calls records, and version 1 also has no lines with batches of messages.
  */
-export const traceVersion = 4
+export const traceVersion = 5
 
 /** People share traces, so the line omits what is private. */
 export const formatTraceLine = (record: TraceHeader | TraceRecord): string =>
@@ -72,7 +72,11 @@ const recordSchemas: Readonly<Record<Exclude<TraceRecord['what'], 'detail'>, Rea
   history: { clusterMs: 'number', address: 'string', entry: 'entry' }
 }
 
-const optionalFields: Readonly<Record<string, FieldType>> = { isLost: 'boolean', stream: 'number' }
+const optionalFields: Readonly<Record<string, FieldType>> = {
+  isLost: 'boolean',
+  isAdvancing: 'boolean',
+  stream: 'number'
+}
 
 const headerLengthMax = 1 << 20 // This includes any blank lines before the header.
 const lineLengthMax = 16 << 20 // This is ample, because an API object is at most 1.5 MiB.

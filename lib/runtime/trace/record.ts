@@ -138,6 +138,8 @@ export interface ClockRecord {
   readonly atUs: number
   readonly clusterMs: number
   readonly scale: number
+  /** Set from the start of an advance to its end. Real time also passes between its steps. */
+  readonly isAdvancing?: boolean
 }
 
 /** A thread's work since it started, and its current load. */

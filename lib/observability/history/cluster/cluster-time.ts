@@ -8,11 +8,15 @@ import { countUpTo } from './versioned-map.js'
 
 /** Steps of the clock that followed each other closely, as those of one `kabuki clock advance` do. */
 export interface ClockAdvance {
-  /** The trace times of the first and the last step. */
+  /** The trace times of its start and its end. A trace before format 5 has those of the first and the last step. */
   readonly sinceUs: number
   readonly untilUs: number
-  /** The sum of the steps. */
+  /** How far the clock has moved: by the steps, and by the real time between them. */
   readonly byUs: number
+}
+
+interface Run extends ClockAdvance {
+  readonly steppedUs: number
 }
 
 /** The clock from one record to the next. */
@@ -34,7 +38,7 @@ export class ClusterTime {
   #records: ClockRecord[] = []
   /** The segments and the runs of steps are built on demand, and cover a prefix of the records. */
   #segments: Segment[] = []
-  #runs: ClockAdvance[] = []
+  #runs: Run[] = []
 
   constructor(records: readonly ClockRecord[] = []) {
     for (const record of records) this.add(record)
@@ -52,7 +56,8 @@ export class ClusterTime {
   /** The advances in time order. The last one may still be going on. */
   get advances(): readonly ClockAdvance[] {
     this.#extendIndex()
-    return this.#runs.filter(({ byUs }) => byUs >= advanceUsMin)
+    const runs = this.#runs.filter(({ steppedUs }) => steppedUs >= advanceUsMin)
+    return runs.map(({ sinceUs, untilUs, byUs }) => ({ sinceUs, untilUs, byUs }))
   }
 
   /** Records may arrive in any order. */
@@ -101,16 +106,23 @@ export class ClusterTime {
       const previous = this.#segments.at(-1)
       const segment = segmentAfter(previous, this.#records[this.#segments.length] as ClockRecord)
       this.#segments.push(segment)
-      this.#addStep(segment.atUs, segment.steppedUs - (previous?.steppedUs ?? 0))
+      this.#addToRuns(previous ?? identity, segment)
     }
   }
 
-  #addStep(atUs: number, stepUs: number): void {
-    if (stepUs === 0) return
+  #addToRuns(previous: Segment, { atUs, steppedUs, elapsedUs, isAdvancing }: Segment): void {
+    const stepUs = steppedUs - previous.steppedUs
+    if (stepUs === 0 && isAdvancing !== true && previous.isAdvancing !== true) return
     const last = this.#runs.at(-1)
-    if (last !== undefined && atUs - last.untilUs <= stepGapUsMax)
-      this.#runs[this.#runs.length - 1] = { sinceUs: last.sinceUs, untilUs: atUs, byUs: last.byUs + stepUs }
-    else this.#runs.push({ sinceUs: atUs, untilUs: atUs, byUs: stepUs })
+    if (last === undefined || (previous.isAdvancing !== true && atUs - last.untilUs > stepGapUsMax))
+      return void this.#runs.push({ sinceUs: atUs, untilUs: atUs, byUs: stepUs, steppedUs: stepUs })
+    const lastSegment = this.#segments[countUpTo(this.#segments, last.untilUs) - 1] as Segment
+    this.#runs[this.#runs.length - 1] = {
+      sinceUs: last.sinceUs,
+      untilUs: atUs,
+      byUs: last.byUs + Math.round(elapsedUs - lastSegment.elapsedUs),
+      steppedUs: last.steppedUs + stepUs
+    }
   }
 }
 

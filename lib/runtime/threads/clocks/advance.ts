@@ -50,6 +50,7 @@ export async function advance(
     stepper.move({ ...next.step, byMs: Math.max(0, Math.min(next.step.byMs, untilMs - clusterMs)) })
   }
   while (!isOver()) await stepper.whenIdle(takeStep, isOver)
+  stepper.end()
   if (clock.nowMs() >= untilMs) await stepper.whenIdle(() => undefined, realTimeLimit(consequencesMsMax))
   return { plan, skippedMs: stepper.movedMs }
 }

@@ -18,13 +18,13 @@ export class ClockController {
   beforeChange: (plan: ClockPlan) => void = () => undefined
   readonly #clock: ClusterClock
   readonly #registry: ThreadRegistry
-  readonly #onChange: () => void
+  readonly #onChange: (isAdvancing: boolean) => void
   #pendingChanges: Promise<unknown> = Promise.resolve()
   #holds = 0
   #running: { readonly stepper: ClockStepper; readonly byMs: number } | undefined
 
-  /** `onChange` is called as soon as the clock's time or speed has changed. */
-  constructor(clock: ClusterClock, registry: ThreadRegistry, onChange: () => void) {
+  /** `onChange` is called as soon as the clock's time or speed has changed, and when an advance begins or ends. */
+  constructor(clock: ClusterClock, registry: ThreadRegistry, onChange: (isAdvancing: boolean) => void) {
     this.#clock = clock
     this.#registry = registry
     this.#onChange = onChange
@@ -59,12 +59,14 @@ export class ClockController {
       clock: this.#clock,
       registry: this.#registry,
       isChanging: () => this.#holds > 0,
-      onMoved: this.#onChange
+      onChange: this.#onChange
     })
     this.#running = { stepper, byMs }
     try {
+      stepper.begin()
       return await takeSteps(stepper)
     } finally {
+      stepper.end()
       this.#running = undefined
       await stepper.finish()
     }
@@ -84,13 +86,13 @@ export class ClockController {
   async setBack(byMs: number): Promise<void> {
     await this.#applyChange(() => this.#clock.setBack(byMs))
     // Notify again, because this thread's clock only reflects the change once the threads have applied it.
-    this.#onChange()
+    this.#onChange(false)
   }
 
   #applyChange(change: () => void): Promise<void> {
     return this.#enqueue(() => {
       change()
-      this.#onChange()
+      this.#onChange(false)
       return fireDueTimers(this.#registry.threads)
     })
   }

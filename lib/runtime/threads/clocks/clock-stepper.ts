@@ -15,7 +15,8 @@ export interface SteppedCluster {
   readonly registry: ThreadRegistry
   /** Whether the main thread is in the middle of a change to the cluster. */
   isChanging(): boolean
-  onMoved(): void
+  /** Is called when the advance begins, after each step, and when it ends. */
+  onChange(isAdvancing: boolean): void
 }
 
 const pollMs = 1
@@ -37,6 +38,7 @@ export class ClockStepper {
   readonly #cluster: SteppedCluster
   #portTurns: number | undefined
   #yieldedAtMs = 0
+  #isAdvancing = false
 
   constructor(cluster: SteppedCluster) {
     this.#cluster = cluster
@@ -74,7 +76,18 @@ export class ClockStepper {
     clock.set(clock.nowMs() + byMs, clock.scale)
     if (moves === 'allClocks') clock.skip(byMs)
     this.movedMs += byMs
-    this.#cluster.onMoved()
+    this.#cluster.onChange(true)
+  }
+
+  begin(): void {
+    this.#isAdvancing = true
+    this.#cluster.onChange(true)
+  }
+
+  /** Only the first call counts. */
+  end(): void {
+    if (this.#isAdvancing) this.#cluster.onChange(false)
+    this.#isAdvancing = false
   }
 
   /** Makes each thread work out again when its next timer is due in real time. */

@@ -122,10 +122,11 @@ export class TraceArchive {
     this.#append({ what: 'network', atUs: this.nowUs(), cuts, slowMs })
   }
 
-  clock(clock: ClusterClock): void {
+  clock(clock: ClusterClock, isAdvancing = false): void {
     // A cursor names a record by its time, so no two records may share one.
     const atUs = Math.max(this.nowUs(), (this.#clocks.at(-1)?.atUs ?? -1) + 1)
-    this.#clocks.push({ what: 'clock', atUs, clusterMs: clock.nowMs(), scale: clock.scale })
+    const record = { what: 'clock', atUs, clusterMs: clock.nowMs(), scale: clock.scale } as const
+    this.#clocks.push(isAdvancing ? { ...record, isAdvancing } : record)
     this.#clocks = thinClockRecords(this.#clocks)
   }
 

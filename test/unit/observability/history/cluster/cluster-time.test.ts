@@ -34,10 +34,20 @@ t.test('a duration includes exactly the steps that it spans, in whatever order t
 
 t.test('steps that follow each other closely are one advance', async t => {
   const history = historyOf([clock(0, 0), ...steps(1e6, 360), ...steps(9e6, 2, 360_000)])
-  const first = { sinceUs: 1e6, untilUs: 1_718_000, byUs: 360e6 }
-  t.strictSame(history.time.advances, [first, { sinceUs: 9e6, untilUs: 9_002_000, byUs: 2e6 }])
+  const first = { sinceUs: 1e6, untilUs: 1_718_000, byUs: 360_718_000 }
+  t.strictSame(history.time.advances, [first, { sinceUs: 9e6, untilUs: 9_002_000, byUs: 2_002_000 }])
   history.truncate(5e6)
   t.strictSame(history.time.advances, [first])
+})
+
+t.test('an advance includes the real time in which a busy cluster allowed no step', async t => {
+  const advancing = records => records.map(record => ({ ...record, isAdvancing: true }))
+  const during = advancing([clock(1e6, 0), ...steps(6e6, 5000), ...steps(80e6, 5000, 5e6)])
+  const records = [clock(0, 0), ...during, clock(91e6, 1e7)]
+  t.ok(records.length > clockRecordsMax)
+  t.strictSame(historyOf(records).time.advances, [{ sinceUs: 1e6, untilUs: 91e6, byUs: 1e10 + 90e6 }])
+  const withoutSteps = [clock(0, 0), ...advancing([clock(1e6, 0)]), clock(2e6, 0)]
+  t.strictSame(historyOf(withoutSteps).time.advances, [])
 })
 
 t.test('a faster clock lengthens durations but not latencies, and is no advance', async t => {
