@@ -35,5 +35,5 @@ steps:
         spec: { containers: [{ name: main, image: nginx, resources: { requests: { cpu: 5 } } }] }
   - name: "symptom: the kubelet rejects a pod on a node that looks empty"
     wait: { get: pod/next, where: { status.reason: OutOfcpu } }
-  - why: pod/forgotten
-    contains: [restored the store from the backup nightly, removed the pod from the store, No watch reports that]
+  - why: pod/next
+    contains: [restored the store, removed pod forgotten from the store, No watch reports that, in use by pod forgotten]

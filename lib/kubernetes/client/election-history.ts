@@ -1,7 +1,7 @@
 // Gives the reasons for taking a Lease and for giving it up.
 
 import type { Attribution } from '../../runtime/actor/index.js'
-import { lastChangeOf } from '../aspects/index.js'
+import { lastChangeOf, writeIdOf } from '../aspects/index.js'
 import type { Lease } from '../kinds/index.js'
 import type { Candidate } from '../names/index.js'
 import { historyNameOf } from '../object/index.js'
@@ -12,14 +12,18 @@ import type { ApiError } from './result.js'
 const stopMsMax = 60_000
 const causesMax = 4
 
-/** `old` is the Lease that the candidate overwrites, which has expired or is free. */
-export function attributeTakeover(old: Lease | undefined, candidate: Candidate): Attribution {
+/**
+ * `old` is the Lease that the candidate overwrites, which has expired or is free. `hasTried` is true if this
+ * incarnation has sent a write before, which may have succeeded without a response.
+ */
+export function attributeTakeover(old: Lease | undefined, candidate: Candidate, hasTried: boolean): Attribution {
   if (old === undefined) return { reason: 'nobody had held it before', causes: [] }
   const { holderIdentity: holder = '', leaseDurationSeconds: seconds = 0 } = old.spec ?? {}
   if (holder === '') return { reason: 'it had been released', causes: [lastChangeOf(old, 'holder')] }
+  if (holder === candidate.identity && hasTried) return { reason: 'the Lease already had its name', causes: [] }
   if (candidate.isOwn(holder) && !candidate.isRestart) return { reason: 'the cluster had been restarted', causes: [] }
   const address = candidate.addressOf(holder)
-  const lease = { object: historyNameOf(old), revision: Number(old.metadata.resourceVersion) }
+  const lease = { object: historyNameOf(old), ...writeIdOf(old) }
   const previous = candidate.isOwn(holder) ? 'its earlier incarnation' : (address ?? holder)
   const reason = `${previous} had not renewed it for ${seconds} s`
   return { reason, causes: address === undefined ? [] : [{ type: 'silence', address, forMs: seconds * 1000, lease }] }

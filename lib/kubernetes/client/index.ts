@@ -1,7 +1,7 @@
 // The client library that cluster components use to access the API. It has a typed client, informers, work queues,
 // leader election and an event recorder.
 
-export { deletionOf, lastChangeOf, lastChangeOfNamed } from '../aspects/index.js'
+export { deletionOf, lastChangeOf, lastChangeOfNamed, writeIdOf, writeOf } from '../aspects/index.js'
 export { ApiClient, type ClientContext, type ClientTiming } from './api-client.js'
 export type { ApiProtocol, ApiRef, ApiRequest, ApiResponse, CpuOwnerProtocol } from './api-protocol.js'
 export { BackOff } from './back-off.js'

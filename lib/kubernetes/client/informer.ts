@@ -30,7 +30,7 @@ import {
   type StreamBatch,
   unattributed
 } from '../../runtime/actor/index.js'
-import { deletionOf } from '../aspects/index.js'
+import { deletionOf, writeOf } from '../aspects/index.js'
 import {
   type ApiList,
   type ApiObject,
@@ -236,8 +236,8 @@ export class Informer<T extends ApiObject> {
     if (this.#arrivals.length > arrivalsMax) this.#arrivals.shift()
   }
 
-  #attributeTo({ metadata }: T): void {
-    if (this.#ctx.keepsHistory) this.#ctx.attribution = { causes: [Number(metadata.resourceVersion ?? 0)] }
+  #attributeTo(object: T): void {
+    if (this.#ctx.keepsHistory) this.#ctx.attribution = { causes: [writeOf(object)] }
   }
 
   *#listAndWatch(): Flow<void> {

@@ -99,6 +99,7 @@ export class LeaderElector {
   #observedLease: { readonly lease: Lease; readonly record: string; readonly atMs: number } | undefined
   #observedLeader = ''
   #isFailover = false
+  #hasTried = false
   #acquiredRevision = 0
 
   constructor(ctx: ElectorContext, client: ApiClient, options: LeaderElectorOptions) {
@@ -358,7 +359,8 @@ export class LeaderElector {
     }
     if (!this.#leading) this.#isFailover = read.ok
     const old = read.ok ? read.value : undefined
-    const why = this.#leading ? unattributed : attributeTakeover(old, this.#options.candidate)
+    const why = this.#leading ? unattributed : attributeTakeover(old, this.#options.candidate, this.#hasTried)
+    this.#hasTried = true
     return yield* because(this.#ctx, why, this.#write(old, deadlineMs))
   }
 

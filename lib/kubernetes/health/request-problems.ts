@@ -38,7 +38,7 @@ function webhookProblems(servers: readonly ActorFacts[]): Problem[] {
 function overloadProblems(servers: readonly ActorFacts[]): Problem[] {
   const [worst] = reportsWith(servers, 'coreWaitMs')
   if (worst === undefined) return []
-  const text = 'the API is overloaded: send less, limit the client with a FlowSchema, or raise --cpus'
+  const text = 'the API is overloaded: send less, or limit the client with a FlowSchema (or raise --cpus)'
   const detail = `A request waited ${formatDuration(Number(worst.coreWaitMs))} for a core, and ${worst.coreWork}.`
   return [{ kind: 'requests', subject: 'overload', level: 'bad', text, detail }]
 }

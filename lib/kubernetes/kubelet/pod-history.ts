@@ -4,8 +4,9 @@
 // The output of a container is never recorded, because it may contain a Secret.
 
 import { type Attribution, type Cause, machineOf, unattributed } from '../../runtime/actor/index.js'
+import { firstNames } from '../../runtime/std/index.js'
 import { concealOutput, hide } from '../../runtime/trace/index.js'
-import { type Hold, lastChangeOf } from '../client/index.js'
+import { type Hold, lastChangeOf, writeOf } from '../client/index.js'
 import type { Container, Pod, PodStatus, Probe } from '../kinds/index.js'
 import { findCondition, historyNameOf, isBeingDeleted, parseTime } from '../object/index.js'
 import {
@@ -28,6 +29,9 @@ interface ProbeFailure {
 }
 
 const causesMax = 3
+/** A rejection names a few of the pods in the way, and lets the history check more of them. */
+const namedOccupantsMax = 3
+const occupantsMax = 32
 const detailLengthMax = 300
 /** The start time in a pod's status is rounded down to the second. */
 const startTimeErrorMs = 1_000
@@ -77,8 +81,7 @@ export class PodHistory {
     if (!this.#host.ctx.keepsHistory) return unattributed
     const isExplained = this.#hasUnwrittenDecision || this.#isStarting
     if (isBeingDeleted(stored)) return { causes: [lastChangeOf(stored, 'terminating')] }
-    if (!isExplained && stored.spec.readinessGates !== undefined)
-      return { causes: [Number(stored.metadata.resourceVersion)] }
+    if (!isExplained && stored.spec.readinessGates !== undefined) return { causes: [writeOf(stored)] }
     if (!isExplained && isReady(status) && !isReady(stored.status))
       return { reason: 'its containers had kept running', causes: [lastChangeOf(stored, 'Ready')] }
     return { causes: this.#decisions ?? [lastChangeOf(stored, 'node')] }
@@ -87,6 +90,19 @@ export class PodHistory {
   statusWritten({ causes }: Attribution, status: PodStatus): void {
     if (causes === this.#decisions) this.#hasUnwrittenDecision = false
     if (isReady(status) && !this.#hasUnwrittenDecision) this.#isStarting = false
+  }
+
+  /** `occupants` are the pods that hold what this one lacks, most important first. */
+  rejected(message: string, occupants: readonly Pod[]): void {
+    const assignment = lastChangeOf(this.#owner.pod, 'node')
+    if (occupants.length === 0) return this.decide('rejected {}', { reason: toClause(message), causes: [assignment] })
+    const names = occupants.map(({ metadata }) => metadata.name ?? '')
+    const holders = `${names.length === 1 ? 'pod' : 'pods'} ${firstNames(names, namedOccupantsMax)}`
+    const objects = occupants.slice(0, occupantsMax).map(historyNameOf)
+    this.decide('rejected {}', {
+      reason: `${toClause(message)} (in use by ${holders})`,
+      causes: [assignment, { type: 'forgottenPod', objects }]
+    })
   }
 
   // Containers -----------------------------------------------------------------------------------------
@@ -150,24 +166,34 @@ export class PodHistory {
   }
 
   /** Records that a container has disappeared together with its runtime or its machine. */
-  lost(name: string, startedAtMs: number, otherCauses: readonly Cause[] = []): void {
-    const { ctx, runtime } = this.#host
-    const address = `${machineOf(ctx.self)}/${runtime.capabilities.namespaces ? 'runc' : 'shim'}`
-    const withinMs = ctx.clusterMs - startedAtMs + startTimeErrorMs
-    const reason = `${runtime.capabilities.namespaces ? 'the container runtime' : 'its shim'} or the machine had stopped`
+  lost(name: string, startedAtMs: number): void {
+    const holder = this.#host.runtime.capabilities.namespaces ? 'the container runtime' : 'its shim'
     this.decide(`found the container ${name} of {} gone`, {
-      reason,
-      causes: [{ type: 'exit', address, withinMs }, ...otherCauses]
+      reason: `${holder} or the machine had stopped`,
+      causes: [{ type: 'exit', ...this.#holderSince(startedAtMs) }]
     })
   }
 
-  /** Records that a container is missing, although it runs according to the pod that this kubelet has just read. */
+  /**
+   * Records that a container is missing, although it runs according to the pod that this kubelet has just read. The
+   * kubelet gives no reason, because it cannot tell a restart of its machine from a status that is out of date.
+   */
   missing(name: string, startedAtMs: number): void {
     const { ctx, client, startedMs } = this.#host
     const { uid = '' } = this.#owner.pod.metadata
-    this.lost(name, startedAtMs, [
-      { type: 'cache', server: client.connection.apiserver, uid, withinMs: ctx.clusterMs - startedMs }
-    ])
+    this.decide(`found the container ${name} of {} gone`, {
+      causes: [
+        { type: 'missingContainer', ...this.#holderSince(startedAtMs) },
+        { type: 'cache', server: client.connection.apiserver, uid, withinMs: ctx.clusterMs - startedMs }
+      ]
+    })
+  }
+
+  /** Returns the actor that holds the containers, and for how long it has held one that started at this time. */
+  #holderSince(startedAtMs: number): { readonly address: string; readonly withinMs: number } {
+    const { ctx, runtime } = this.#host
+    const address = `${machineOf(ctx.self)}/${runtime.capabilities.namespaces ? 'runc' : 'shim'}`
+    return { address, withinMs: ctx.clusterMs - startedAtMs + startTimeErrorMs }
   }
 
   // Probes ---------------------------------------------------------------------------------------------

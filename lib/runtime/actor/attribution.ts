@@ -9,6 +9,12 @@ export const unattributed: Attribution = { causes: [] }
 /** A batch keeps its first cause and its latest ones. */
 const batchCausesMax = 4
 
+/** Several informers of one actor can report the same write. */
+function isSameCause(a: Cause, b: Cause): boolean {
+  if (typeof a !== 'object' || typeof b !== 'object' || a.type !== 'write' || b.type !== 'write') return a === b
+  return a.revision === b.revision && a.stamp === b.stamp
+}
+
 /**
  * Combines the causes of two pieces of work that will be done as one. A reason belongs to one decision, so it is
  * dropped.
@@ -16,7 +22,7 @@ const batchCausesMax = 4
 export function mergeAttributions(earlier: Attribution | undefined, later: Attribution): Attribution {
   if (earlier === undefined || earlier.causes.length === 0)
     return later.reason === undefined ? later : { causes: later.causes }
-  const added = later.causes.filter(cause => !earlier.causes.includes(cause))
+  const added = later.causes.filter(cause => !earlier.causes.some(other => isSameCause(cause, other)))
   if (added.length === 0) return earlier
   const causes: Cause[] = earlier.causes.concat(added)
   if (causes.length > batchCausesMax) causes.splice(1, causes.length - batchCausesMax)

@@ -1,7 +1,7 @@
 // The core of the actor runtime, which worker threads and the simulator share. It defines what an actor is, and
 // contains the cell, the dispatcher and streams. No other code calls an actor's handlers.
 
-export type { Attribution, Cause, HistoryEntry, HistoryTier, HoldEntry } from '../trace/index.js'
+export type { Attribution, Cause, HistoryEntry, HistoryTier, HoldEntry, WriteId } from '../trace/index.js'
 export { Cell } from './actor-cell.js'
 export {
   type Actor,

@@ -4,10 +4,14 @@
 // An entry names an object as `Kind.group/namespace/name`, such as `Pod/default/web-0` or `Node//worker-1`. It never
 // holds an object's data.
 
-/** What led to a change. A number is the revision of a write, and a string is the ID of a decision. */
+/**
+ * What led to a change. A string is the ID of a decision. A number is the revision of a write, which is all that traces
+ * before format 5 have.
+ */
 export type Cause =
   | number
   | string
+  | WriteCause
   | StateCause
   | ObjectCause
   | DeletionCause
@@ -18,11 +22,23 @@ export type Cause =
   | RequestCause
   | ServiceCause
   | CacheCause
+  | MissingContainerCause
+  | ForgottenPodCause
 
-/** The write that gave one aspect of an object the value that it had at a revision. */
-export interface StateCause {
-  readonly type: 'state'
+/** Identifies a write. Its revision alone does not, because the store counts again from that of a restored backup. */
+export interface WriteId {
   readonly revision: number
+  /** The object's UID and generation, as `stampOf` gives them. Traces before format 5 lack it. */
+  readonly stamp?: string | undefined
+}
+
+export interface WriteCause extends WriteId {
+  readonly type: 'write'
+}
+
+/** The write that gave one aspect of an object the value that it had after another write. */
+export interface StateCause extends WriteId {
+  readonly type: 'state'
   /** The last write that changed any of these counts. */
   readonly aspects: readonly string[]
 }
@@ -67,10 +83,9 @@ export interface SilenceCause {
   readonly address: string
   readonly forMs: number
   /**
-   * The Lease that carries the heartbeat, and its last revision that the author saw. Without it, heartbeats are
-   * messages.
+   * The Lease that carries the heartbeat, and its last write that the author saw. Without it, heartbeats are messages.
    */
-  readonly lease?: { readonly object: string; readonly revision: number } | undefined
+  readonly lease?: (WriteId & { readonly object: string }) | undefined
   /** The object under which the sender records why it stops. The default is the Lease. */
   readonly reportedOn?: string | undefined
 }
@@ -107,6 +122,21 @@ export interface CacheCause {
   readonly withinMs: number
 }
 
+/** A container runs according to the status of the effect's pod, but its runtime does not have it. */
+export interface MissingContainerCause {
+  readonly type: 'missingContainer'
+  /** The actor that held the container. */
+  readonly address: string
+  /** The container was started within this time. */
+  readonly withinMs: number
+}
+
+/** The author counts these pods as running. One of them is a cause only if a restore has removed it from the store. */
+export interface ForgottenPodCause {
+  readonly type: 'forgottenPod'
+  readonly objects: readonly string[]
+}
+
 /** Why some work is done. It travels with the work, and with each write that the work makes. */
 export interface Attribution {
   readonly causes: readonly Cause[]
@@ -121,12 +151,11 @@ export interface Attribution {
 }
 
 /** A committed write. */
-export interface WriteEntry {
+export interface WriteEntry extends WriteId {
   readonly type: 'write'
   readonly object: string
   /** The plural name of the object's resource. */
   readonly resource: string
-  readonly revision: number
   /** The revision that the write replaced, or 0 if it created the object. */
   readonly previous: number
   /** The address of the actor that sent the request. A request from outside has a user and a program instead. */

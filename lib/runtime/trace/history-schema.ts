@@ -34,7 +34,8 @@ const isTexts = listOf(isText)
 const isOptionalText = optional(isText)
 
 const isCauseObject = oneOf({
-  state: shape({ revision: isNumber, aspects: isTexts }),
+  write: shape({ revision: isNumber, stamp: isOptionalText }),
+  state: shape({ revision: isNumber, stamp: isOptionalText, aspects: isTexts }),
   object: shape({ object: isText }),
   deletion: shape({ object: isText, uid: isOptionalText }),
   fault: shape({ id: isText }),
@@ -44,11 +45,13 @@ const isCauseObject = oneOf({
     address: isText,
     forMs: isNumber,
     reportedOn: isOptionalText,
-    lease: optional(shape({ object: isText, revision: isNumber }))
+    lease: optional(shape({ object: isText, revision: isNumber, stamp: isOptionalText }))
   }),
   request: shape({ servers: isTexts, forMs: isNumber, resource: isOptionalText }),
   service: shape({ object: isText, pod: isOptionalText, forMs: isNumber }),
-  cache: shape({ server: isText, uid: isText, withinMs: isNumber })
+  cache: shape({ server: isText, uid: isText, withinMs: isNumber }),
+  missingContainer: shape({ address: isText, withinMs: isNumber }),
+  forgottenPod: shape({ objects: isTexts })
 })
 const isCauses = listOf(value => isNumber(value) || isText(value) || isCauseObject(value))
 const isAttribution = shape({ causes: isCauses, reason: isOptionalText, author: isOptionalText })
@@ -58,6 +61,7 @@ const entryChecks: Readonly<Record<HistoryEntry['type'], Check>> = {
     object: isText,
     resource: isText,
     revision: isNumber,
+    stamp: isOptionalText,
     previous: isNumber,
     from: isOptionalText,
     user: isOptionalText,

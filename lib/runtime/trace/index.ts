@@ -18,12 +18,14 @@ export type {
   HistoryRecord,
   HistoryTier,
   HoldEntry,
+  MissingContainerCause,
   RequestCause,
   RestoreEntry,
   ServiceCause,
   SilenceCause,
   StallEntry,
-  WriteEntry
+  WriteEntry,
+  WriteId
 } from './history-entry.js'
 export { encodeMessageBatches } from './message-batch.js'
 export { ownershipOnlySuffix, summarizeJsonMessage, summarizeMessage, summaryLengthMax } from './message-summary.js'

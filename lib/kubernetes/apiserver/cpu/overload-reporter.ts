@@ -2,8 +2,9 @@
 //
 // While no request waits long for a core, there is no timer and no fact.
 
-import type { ActorFacts, Cause } from '../../../runtime/actor/index.js'
+import type { ActorFacts, Attribution, Cause } from '../../../runtime/actor/index.js'
 import { formatDuration } from '../../../runtime/std/index.js'
+import { overloadSubject } from '../../names/index.js'
 import type { ServerContext } from '../context/actor-protocol.js'
 import { isStall, recordStall } from '../history/stalled-requests.js'
 import type { ResourceRequest } from '../request/request-info.js'
@@ -62,6 +63,8 @@ export class OverloadReporter {
   #lastLongWaitMs = Number.NEGATIVE_INFINITY
   #overloadedSeconds = 0
   #hasTimer = false
+  /** The last entry of the history about the present overload, and the account that it blames. */
+  #recorded: { readonly id: string; readonly culprit: Account | undefined } | undefined
   readonly #decisions = new Map<string, { readonly id: string; readonly atMs: number }>()
 
   constructor(ctx: ServerContext) {
@@ -99,11 +102,35 @@ export class OverloadReporter {
     if (this.#ctx.nowMs - this.#lastLongWaitMs >= quietMs) {
       if (this.#overloadedSeconds >= overloadedSecondsMin) this.onChange({})
       this.#overloadedSeconds = 0
+      this.#recordEnd()
       return
     }
     this.#setTimer()
     if (waitMs === 0 || ++this.#overloadedSeconds < overloadedSecondsMin) return
     this.onChange({ coreWaitMs: Math.round(waitMs), coreWork: this.#describeWork() })
+    if (this.#ctx.keepsHistory) this.#recordOverload()
+  }
+
+  #recordOverload(): void {
+    const [largest] = this.#ranking()
+    const recorded = this.#recorded
+    // Two consumers with similar shares must not take turns in the history.
+    if (recorded !== undefined && (largest?.workMs ?? 0) <= 2 * (recorded.culprit?.workMs ?? 0)) return
+    const action = recorded === undefined ? overloadSubject.began : overloadSubject.changed
+    const id = this.#ctx.recordDecision(overloadSubject.object, action, this.#attributeWork())
+    this.#recorded = { id, culprit: largest }
+  }
+
+  #recordEnd(): void {
+    if (this.#recorded === undefined) return
+    const reason = `no request had waited long for a core for ${quietMs / 1000} s`
+    this.#ctx.recordDecision(overloadSubject.object, overloadSubject.ended, { reason, causes: [this.#recorded.id] })
+    this.#recorded = undefined
+  }
+
+  #attributeWork(): Attribution {
+    const causes = this.#ranking().find(({ consumer }) => consumer.causes?.length)?.consumer.causes ?? []
+    return { reason: this.#describeWork(), causes }
   }
 
   #setTimer(): void {
@@ -119,8 +146,7 @@ export class OverloadReporter {
     let decision = this.#decisions.get(what)
     if (decision === undefined || nowMs - decision.atMs >= decisionLifetimeMs) {
       const action = isThrottled ? `had no seat for ${what}` : `kept ${what} waiting ${formatWait(waitedMs)} for a core`
-      const causes = this.#ranking().find(({ consumer }) => consumer.causes?.length)?.consumer.causes ?? []
-      const id = this.#ctx.recordDecision('apiserver', action, { reason: this.#describeWork(), causes })
+      const id = this.#ctx.recordDecision('apiserver', action, this.#attributeWork())
       decision = { id, atMs: nowMs }
       if (this.#decisions.size >= accountsMax) this.#decisions.clear()
       this.#decisions.set(what, decision)

@@ -3,10 +3,11 @@
 // Failures with the same cause form a streak, which ends after a few seconds without one. A long streak is published
 // as facts, at most once a second. While nothing fails, there is no timer and no fact.
 
-import type { ActorFacts } from '../../../runtime/actor/index.js'
+import type { ActorFacts, Cause } from '../../../runtime/actor/index.js'
 import { WebhookCallError } from '../admission/webhooks/track-rejections.js'
 import type { ServerContext } from '../context/actor-protocol.js'
 import { TooManyRequests } from '../flowcontrol/too-many-requests.js'
+import { ThrottlingHistory } from '../history/throttling-history.js'
 import type { RequestResult } from '../request/send-response.js'
 import type { Exchange } from './filter.js'
 
@@ -20,12 +21,16 @@ interface Failure {
   readonly faultId?: string | undefined
   /** The user whom flow control rejected, or else the request and its error. */
   readonly example: string
+  /** Why the client sent the request. */
+  readonly causes?: readonly Cause[] | undefined
 }
 
 interface Streak {
   readonly latest: Failure
   readonly latestMs: number
   readonly count: number
+  /** Only a streak of rejections by flow control has this. */
+  readonly history: ThrottlingHistory | undefined
 }
 
 const publishEveryMs = 1_000
@@ -56,22 +61,30 @@ export class FailingRequests {
     const priorityLevel = error instanceof TooManyRequests ? error.priorityLevel : undefined
     const example =
       priorityLevel === undefined ? describeFailure(exchange, error) : (exchange.incoming.user?.name ?? '')
-    this.record({ status, priorityLevel, faultId, example })
+    this.record({ status, priorityLevel, faultId, example, causes: exchange.incoming.why?.causes })
   }
 
   record(failure: Failure): void {
     const { status, priorityLevel = '', faultId = '' } = failure
     const key = `${status} ${priorityLevel} ${faultId}`
-    const count = (this.#streaks.get(key)?.count ?? 0) + 1
+    const earlier = this.#streaks.get(key)
+    const count = (earlier?.count ?? 0) + 1
     if (count === 1 && this.#streaks.size >= streaksMax) return
     if (this.#streaks.size === 0) this.#ctx.timer('failures', 'monotonic', publishEveryMs)
-    this.#streaks.set(key, { latest: failure, latestMs: this.#ctx.nowMs, count })
+    const hasHistory = priorityLevel !== '' && this.#ctx.keepsHistory
+    const history = hasHistory ? (earlier?.history ?? new ThrottlingHistory(this.#ctx, priorityLevel)) : undefined
+    history?.addRejection(failure.example, failure.causes)
+    this.#streaks.set(key, { latest: failure, latestMs: this.#ctx.nowMs, count, history })
   }
 
   /** The actor must call this when its timer `failures` fires. */
   publish(): void {
-    for (const [key, { latestMs }] of this.#streaks)
-      if (this.#ctx.nowMs - latestMs >= quietMs) this.#streaks.delete(key)
+    for (const [key, { latestMs, count, history }] of this.#streaks) {
+      if (count >= reportedFailuresMin) history?.recordStart()
+      if (this.#ctx.nowMs - latestMs < quietMs) continue
+      history?.recordEnd(quietMs)
+      this.#streaks.delete(key)
+    }
     if (this.#streaks.size > 0) this.#ctx.timer('failures', 'monotonic', publishEveryMs)
     const facts = factsOf([...this.#streaks.values()])
     const json = JSON.stringify(facts)
@@ -117,7 +130,7 @@ function factsOf(streaks: readonly Streak[]): ActorFacts {
 const totalOf = (streaks: readonly Streak[]): number => streaks.reduce((sum, { count }) => sum + count, 0)
 const exampleOf = ([longest]: readonly Streak[]): string => longest?.latest.example.slice(0, exampleCharsMax) ?? ''
 
-function distinctValuesOf(streaks: readonly Streak[], field: keyof Failure): string {
+function distinctValuesOf(streaks: readonly Streak[], field: 'priorityLevel' | 'status' | 'faultId'): string {
   const values = new Set(streaks.flatMap(({ latest }) => latest[field] ?? []))
   return [...values].slice(0, causesShownMax).join(' ')
 }

@@ -3,6 +3,7 @@
 // A write that is committed while its API server dies or times out is not recorded. Each entry names the revision that
 // it replaced, so readers notice such a gap.
 
+import { stampOf } from '../../aspects/index.js'
 import { type ApiObject, formatHistoryKind } from '../../object/index.js'
 import type { ServerContext } from '../context/actor-protocol.js'
 import type { ResourceCall } from '../request/resource-request-and-response.js'
@@ -40,6 +41,13 @@ export function captureAspects(ctx: ServerContext, call: ResourceCall, object: A
   return eventKinds.has(kind) ? undefined : aspectsOf(kind, object, keepsSpec(call))
 }
 
+/**
+ * A candidate gives a reason only when it takes or releases a Lease. After a restart of the cluster, the Lease can
+ * still have its name, so that no field shows the new term.
+ */
+const isTakeover = ({ why, target }: ResourceCall, after: Aspects | undefined): boolean =>
+  why?.reason !== undefined && target.verb === 'update' && after?.values.holder !== undefined
+
 export function recordWrite(ctx: ServerContext, call: ResourceCall, write: CommittedWrite): void {
   if (!ctx.keepsHistory) return
   const { revision, previous = 0, before, object, isRemoved = false } = write
@@ -49,7 +57,9 @@ export function recordWrite(ctx: ServerContext, call: ResourceCall, write: Commi
   const { changes, fields, moreFields, images }: AspectChanges =
     before !== undefined && after !== undefined ? compareAspects(kind, before, after) : { changes: [] }
   if (isRemoved) changes.push('deleted')
-  const isRenewal = kind === 'Lease.coordination.k8s.io' && previous > 0 && changes.length === 0
+  const isLeaseUpdate = kind === 'Lease.coordination.k8s.io' && previous > 0
+  if (isLeaseUpdate && isTakeover(call, after) && !changes.includes('holder')) changes.push('holder')
+  const isRenewal = isLeaseUpdate && changes.length === 0
   const isExternal = call.from === undefined
   ctx.record(
     {
@@ -57,6 +67,7 @@ export function recordWrite(ctx: ServerContext, call: ResourceCall, write: Commi
       object: `${kind}/${namespace}/${name}`,
       resource: call.resource.kind.plural,
       revision,
+      stamp: stampOf(object),
       previous,
       from: call.from,
       user: isExternal ? call.user.name.slice(0, nameLengthMax) : undefined,

@@ -1,7 +1,7 @@
 // Pure functions that say why a node is marked or tainted, why its pods are evicted, and why they are not.
 
 import type { Attribution } from '../../../runtime/actor/index.js'
-import { type Hold, lastChangeOf } from '../../client/index.js'
+import { type Hold, lastChangeOf, writeIdOf } from '../../client/index.js'
 import type { Lease, Node, Pod, Taint } from '../../kinds/index.js'
 import { formatTime, historyNameOf, parseTime } from '../../object/index.js'
 import { tolerates } from '../../scheduler/index.js'
@@ -28,7 +28,7 @@ export function attributeUnreachable(
       reason: `it had sent no heartbeat for ${seconds} s`,
       causes: [{ type: 'silence', address, forMs: silentMs }]
     }
-  const seen = { object: historyNameOf(lease), revision: Number(lease.metadata.resourceVersion) }
+  const seen = { object: historyNameOf(lease), ...writeIdOf(lease) }
   // The controller counts from when it first saw the renewal. After its own restart, that is long after the renewal.
   const ageMs = nowMs - (parseTime(lease.spec?.renewTime ?? '') ?? 0)
   const isAge = Math.abs(ageMs - silentMs) <= noticeDelayMs

@@ -11,6 +11,7 @@ import type { NodePressure } from '../eviction/node-pressure.js'
 import { newNode } from '../node/build-node-status-and-lease.js'
 import type { NodeHost } from '../pod-worker-dependencies.js'
 import type { ResizeRejection } from '../pods/resize.js'
+import { usersOfPorts, usersOfResource } from './occupants.js'
 import {
   checkNodeAffinity,
   checkPodFits,
@@ -27,6 +28,7 @@ import { isCritical, selectPodsToPreempt } from './preemption.js'
 
 export interface AdmissionVerdict {
   readonly rejection?: PodRejection
+  readonly occupants?: readonly Pod[] // The pods that hold the resource or the port that the rejected pod lacks.
   readonly preempted?: readonly Pod[] // The pods that must be stopped to free resources for the admitted pod.
 }
 
@@ -107,8 +109,10 @@ export class PodAdmission {
     if (rejection !== undefined) return { rejection: rejection }
     const [shortage] = shortages
     if (shortage === undefined && predicateFailure === undefined) return this.#admit(pod, reservation, admitted)
-    if (!isCritical(pod))
-      return { rejection: shortage === undefined ? (predicateFailure as PodRejection) : shortageRejection(shortage) }
+    if (shortage !== undefined && !isCritical(pod))
+      return { rejection: shortageRejection(shortage), occupants: usersOfResource(shortage.resource, runningPods()) }
+    if (predicateFailure?.reason === 'NodePorts')
+      return { rejection: predicateFailure, occupants: usersOfPorts(reservation.ports, runningPods()) }
     if (predicateFailure !== undefined) return { rejection: predicateFailure }
     const victims = selectPodsToPreempt(pod, runningPods(), shortages)
     if (victims.ok) return this.#admit(pod, reservation, { preempted: victims.pods })

@@ -11,7 +11,6 @@
 // probes and the retries of its mounts go on.
 
 import { type Delay, delay, type Flow, type FlowHandle, sleep } from '../../../runtime/actor/index.js'
-import { lastChangeOf } from '../../client/index.js'
 import type { Container, Pod, PodStatus } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
 import type { PodRejection } from '../admission/predicates.js'
@@ -218,7 +217,7 @@ export class PodWorker {
   }
 
   /** Applies the result of admission. A rejected pod fails and never runs. */
-  admit(rejection?: PodRejection): void {
+  admit(rejection?: PodRejection, occupants: readonly Pod[] = []): void {
     this.#isAdmitted = true
     if (rejection !== undefined) {
       this.#terminate({
@@ -227,10 +226,7 @@ export class PodWorker {
         message: `Pod was rejected: ${rejection.message}`,
         isRejected: true
       })
-      this.history.decide('rejected {}', {
-        reason: toClause(rejection.message),
-        causes: [lastChangeOf(this.#pod, 'node')]
-      })
+      this.history.rejected(rejection.message, occupants)
       this.#host.recorder.event(eventReferenceOf({ pod: this.#pod }), 'Warning', rejection.reason, rejection.message)
     }
     this.sync()

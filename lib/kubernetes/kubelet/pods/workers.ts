@@ -118,7 +118,7 @@ export class PodWorkers {
     this.#applyVerdict(worker, yield* this.#admission.fetchNodeAndDecide(worker.pod, () => this.#admittedPods()))
   }
 
-  #applyVerdict(worker: PodWorker, { rejection, preempted = [] }: AdmissionVerdict): void {
+  #applyVerdict(worker: PodWorker, { rejection, occupants, preempted = [] }: AdmissionVerdict): void {
     for (const { metadata } of preempted) {
       const why = {
         reason: `the critical pod ${worker.pod.metadata.name} needed its resources`,
@@ -127,7 +127,8 @@ export class PodWorkers {
       this.#workers.get(metadata.uid ?? '')?.evict({ ...preemptionFailure, why })
     }
     const { devicePlugins } = this.#host
-    if (rejection !== undefined || devicePlugins?.needsDevices(worker.pod) !== true) return worker.admit(rejection)
+    if (rejection !== undefined || devicePlugins?.needsDevices(worker.pod) !== true)
+      return worker.admit(rejection, occupants)
     this.#ctx.run(this.#allocateDevices(worker, devicePlugins))
   }
 

@@ -1,7 +1,8 @@
 // Tells when components start and exit, and who leads.
 
+import { overloadSubject } from '../../../kubernetes/names/index.js'
 import type { ComponentEntry, DecisionEntry, WriteEntry } from '../../../runtime/trace/index.js'
-import { leaderSubjects, parseObjectName, type Recorded } from '../why/index.js'
+import { isOverloadEnd, leaderSubjects, overloadScopeOf, parseObjectName, type Recorded } from '../why/index.js'
 import type { ElapsedTime, Statement } from './sentence.js'
 import type { StoryContext } from './story-context.js'
 import { actorNameOf, describeActor, formatNameList, machineOf } from './wording.js'
@@ -70,12 +71,23 @@ export function tellDecision(record: Recorded<DecisionEntry>, context: StoryCont
   const lost = { tone: 'wrong', subject, reaction: 'lost leader' } as const
   const elapsed = () => context.sinceFault(record, { name: subject, words: 'it' })
   if (object === 'store') return tellElection(record, context)
+  if (object === overloadSubject.object) return tellOverload(record, context)
   if (object === 'store members') return { tone: 'plain', subject, text: `${name} has ${action}` }
   if (object === 'store resignations' && action === 'stepped down')
     return { ...lost, text: `${name} steps down as leader`, elapsed }
   if (object === 'store resignations')
     return { ...lost, tone: 'plain', text: `${name} ${action.replace('began', 'begins')}` }
   return electionLeases.has(object) ? { ...lost, text: `${name} loses its leadership and exits`, elapsed } : undefined
+}
+
+function tellOverload(record: Recorded<DecisionEntry>, context: StoryContext): Statement {
+  const { address: subject, entry } = record
+  const name = describeActor(subject)
+  const scope = overloadScopeOf(record)
+  if (isOverloadEnd(record)) return { tone: 'good', subject, text: `${name} is no longer overloaded${scope}` }
+  const state = entry.action === overloadSubject.changed ? 'still overloaded' : 'overloaded'
+  const text = `${name} is ${state}${scope}: ${entry.why.reason}`
+  return { tone: 'wrong', subject, text, elapsed: () => context.sinceFault(record) }
 }
 
 function tellElection(record: Recorded<DecisionEntry>, context: StoryContext): Statement {

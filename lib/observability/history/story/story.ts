@@ -8,6 +8,7 @@ import type { ClusterHistory } from '../cluster/index.js'
 import { type History, isWrite, type Recorded } from '../why/index.js'
 import { tellAction, tellFault } from './action-sentences.js'
 import { tellComponent, tellDecision, tellLease } from './component-sentences.js'
+import { tellRestore } from './restore-sentences.js'
 import { type Sentence, SentenceList, type Statement } from './sentence.js'
 import { StoryContext } from './story-context.js'
 import { reportsIn } from './user-actor-sentences.js'
@@ -48,5 +49,6 @@ function tell(record: Recorded, context: StoryContext): Statement | undefined {
   if (hasType(record, 'decision')) return tellDecision(record, context)
   if (hasType(record, 'component')) return tellComponent(record, context)
   if (hasType(record, 'fault')) return tellFault(record, context)
+  if (hasType(record, 'restore')) return tellRestore(record, context)
   return hasType(record, 'action') ? tellAction(record) : undefined
 }

@@ -4,6 +4,8 @@ import type { CacheLookup, ComponentState, PresentLookup } from './components.js
 import { affectsMachine, disturbsLink, type Fault, type FaultSpan, stops } from './fault-spans.js'
 import type { History, Recorded, Write } from './history.js'
 import { isSubstantial } from './importance.js'
+import { findLeaderLoss } from './leaders.js'
+import type { Found } from './lookup.js'
 import { actorOf, describeActor, isController, machineOf, parseObjectName } from './names.js'
 import { withoutRemovedMembers } from './store-members.js'
 
@@ -19,7 +21,8 @@ export interface ClusterView {
 /** Why a component cannot work. */
 export interface Obstacle {
   readonly text: string
-  readonly faults: readonly Fault[]
+  /** The faults behind it, or the changes that lead to them. */
+  readonly origins: readonly Found['record'][]
 }
 
 /** A watch usually delivers a change within milliseconds. */
@@ -52,12 +55,12 @@ export function findRivalLeaders({ components }: ClusterView, component: string)
   if (component === 'store' || leaders.length < 2) return undefined
   const names = leaders.map(({ address }) => address).join(' and ')
   const text = `${names} act as the leader at the same time. One that has lost the Lease works until its renew deadline has passed.`
-  return { text, faults: [] }
+  return { text, origins: [] }
 }
 
 function noReplica(view: ClusterView, actor: string, replicas: readonly ComponentState[]): Obstacle {
   const [only, second] = replicas
-  if (only === undefined) return { text: `This cluster runs no ${actor}.`, faults: [] }
+  if (only === undefined) return { text: `This cluster runs no ${actor}.`, origins: [] }
   if (second === undefined && only.state !== 'running') return stoppedActor(view, only)
   const separates = (span: FaultSpan, address: string): boolean =>
     actor === 'store' && span.effect === 'cut' && replicas.some(other => disturbsLink(span, address, other.address))
@@ -66,8 +69,17 @@ function noReplica(view: ClusterView, actor: string, replicas: readonly Componen
       replicas.some(({ address }) => stops(span, address) || separates(span, address))
     )
   )
-  const isAnyRunning = replicas.some(({ state }) => state === 'running')
-  return { text: isAnyRunning ? `No ${actor} is the leader at the moment.` : `No ${actor} is running.`, faults }
+  const running = replicas.filter(({ state }) => state === 'running')
+  const blocks = actor === 'store' ? [] : running.flatMap(({ address }) => obstaclesToLease(view, address))
+  return {
+    text: running.length > 0 ? `No ${actor} is the leader at the moment.` : `No ${actor} is running.`,
+    origins: [...new Set([...findLeaderLoss(view.history, actor), ...faults, ...blocks])]
+  }
+}
+
+/** Returns what keeps a running candidate from writing its Lease. */
+function obstaclesToLease(view: ClusterView, candidate: string): Obstacle['origins'] {
+  return (disconnection(view, candidate) ?? findObstacle(view, 'store', undefined))?.origins ?? []
 }
 
 function stoppedActor(
@@ -79,12 +91,15 @@ function stoppedActor(
   const isFailingDisk = (span: FaultSpan): boolean =>
     actorOf(address) === 'store' && span.fault.entry.action === 'fail-disk' && affectsMachine(span, 'disk', address)
   const causes = stopping.length > 0 ? stopping : history.faults.active.filter(isFailingDisk)
-  // A supervisor restarts a killed actor after a delay, although the fault is over.
-  const lastKill = history.faults.all.findLast(span => stops(span, address) && nowMs - span.toMs < restartDelayMsMax)
-  return {
-    text: `${describeActor(address)} is ${state}.`,
-    faults: faultsOf(causes.length > 0 || lastKill === undefined ? causes : [lastKill])
-  }
+  const text = `${describeActor(address)} is ${state}.`
+  if (causes.length > 0) return { text, origins: faultsOf(causes) }
+  // A supervisor restarts a killed actor after a delay, although the fault is over. That delay grows with each exit.
+  const sinceMs = history.lives.lastStart(address, history.length)?.clusterMs ?? nowMs - restartDelayMsMax
+  const lastKill = history.faults.all.findLast(span => stops(span, address) && span.toMs > sinceMs)
+  const isLeaderLoss = lastKill === undefined || lastKill.effect === 'paused'
+  const loss = isLeaderLoss ? findLeaderLoss(history, actorOf(address), address) : []
+  const recentLoss = loss.filter(({ clusterMs }) => clusterMs >= sinceMs)
+  return { text, origins: recentLoss.length > 0 || lastKill === undefined ? recentLoss : [lastKill.fault] }
 }
 
 function obstacleOfActor(view: ClusterView, address: string, write: Write | undefined): Obstacle | undefined {
@@ -107,7 +122,7 @@ function disconnection({ history, components }: ClusterView, address: string): O
     stops(span, server) || (span.effect === 'cut' && disturbsLink(span, address, server))
   const blocking = servers.map(server => history.faults.active.filter(span => blocks(span, server.address)))
   if (servers.length === 0 || blocking.some(spans => spans.length === 0)) return undefined
-  return { text: `${describeActor(address)} cannot reach any API server.`, faults: faultsOf(blocking.flat()) }
+  return { text: `${describeActor(address)} cannot reach any API server.`, origins: faultsOf(blocking.flat()) }
 }
 
 function watchLag({ history, cachesOf, nowMs }: ClusterView, address: string, write: Write): Obstacle | undefined {
@@ -121,7 +136,7 @@ function watchLag({ history, cachesOf, nowMs }: ClusterView, address: string, wr
   if (cache === undefined || cache.revision >= revision || (cache.selector !== '' && kind !== 'Pod')) return undefined
   const position = `Its watch of ${write.entry.resource} is at revision ${cache.revision}, and the change has ${revision}.`
   const text = `${describeActor(address)} has not seen the last change of ${parseObjectName(object).name} yet. ${position}`
-  return { text, faults: faultsOf(history.faults.active.filter(({ hits }) => hits.has(address))) }
+  return { text, origins: faultsOf(history.faults.active.filter(({ hits }) => hits.has(address))) }
 }
 
 /** A watch from before a restore skips the revisions that it has seen already, although they now name other writes. */
@@ -139,5 +154,5 @@ function skippedChange({ history, nowMs }: ClusterView, address: string, write: 
   const reason = `It has revision ${revision}, and a watch from before the restore skips those up to ${lostRevision}.`
   const fault = history.faults.find(lastRestore.entry.id, lastRestore.position)
   const text = `${describeActor(address)} has not reacted to the last change of ${name}. ${reason}`
-  return { text, faults: fault === undefined ? [] : [fault] }
+  return { text, origins: fault === undefined ? [] : [fault] }
 }

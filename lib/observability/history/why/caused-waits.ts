@@ -20,9 +20,9 @@ export function findCausedWaits(
   reached: ReadonlySet<ChainRecord>
 ): CausedWait[] {
   const { history } = view
-  const isCaused = ({ faults, hold }: Waiting): boolean => {
+  const isCaused = ({ origins, hold }: Waiting): boolean => {
     const causes = recordsIn(hold?.causes.map(cause => source.find(cause, hold.record)) ?? [])
-    return faults.some(fault => reached.has(fault)) || causes.some(({ record }) => reached.has(record))
+    return origins.some(origin => reached.has(origin)) || causes.some(({ record }) => reached.has(record))
   }
   const groups = new Map<string, { readonly object: string; readonly text: string }[]>()
   for (const object of history.objects()) {

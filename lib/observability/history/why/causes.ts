@@ -3,17 +3,26 @@
 // Most causes name one record. A silence or a failed request names a path instead, and its causes are the faults that
 // blocked that path. If nothing is found, the result is a sentence about the gap, and never a guess.
 
-import type { CacheCause, Cause } from '../../../runtime/trace/index.js'
+import type { CacheCause, Cause, WriteId } from '../../../runtime/trace/index.js'
+import { findCitedWrite } from './cited-writes.js'
 import type { ComponentState } from './components.js'
 import { againstQuorum, findRequestFailure, findServiceFailure } from './failed-requests.js'
 import { type Fault, stops } from './fault-spans.js'
-import { type Change, type History, isRemoval, isWrite, type Recorded } from './history.js'
+import { type Change, type History, isRemoval, isWrite, type Recorded, type Write } from './history.js'
 import { isSubstantial } from './importance.js'
-import { actorOfRecord, type CauseSource, describeGap, faultsOf, type Lookup, periodBefore } from './lookup.js'
+import {
+  actorOfRecord,
+  type CauseSource,
+  describeGap,
+  type Found,
+  faultsOf,
+  type Lookup,
+  periodBefore
+} from './lookup.js'
 import { describeActor, describeObject } from './names.js'
+import { findForgottenPods, findMissingContainer, startedEarlier } from './restored-pods.js'
+import { isRevival, lastRestoreOf, lastUndone } from './restores.js'
 import { findSilence } from './silences.js'
-
-const startedEarlier = 'It started before the record began. A restart of the cluster stops all containers.'
 
 /** Returns the removal that an API server's cache had missed when it served the object of a decision. */
 export function missedRemoval(history: History, { uid, withinMs }: CacheCause, effect: Recorded): Change | undefined {
@@ -35,12 +44,14 @@ export class CauseFinder implements CauseSource {
   }
 
   find(cause: Cause, effect: Recorded): Lookup {
-    if (typeof cause === 'number') return this.#write(cause, effect)
+    if (typeof cause === 'number') return this.#write({ revision: cause }, effect)
     if (typeof cause === 'string')
       return this.#one(this.history.decision(cause), 'The record no longer has an earlier decision.')
     switch (cause.type) {
+      case 'write':
+        return this.#write(cause, effect)
       case 'state':
-        return this.#lastChange(cause.revision, cause.aspects, effect)
+        return this.#lastChange(cause, cause.aspects, effect)
       case 'object':
         return this.#lastImportantChange(cause.object, effect)
       case 'service':
@@ -62,6 +73,10 @@ export class CauseFinder implements CauseSource {
         return findRequestFailure(this, cause, effect)
       case 'cache':
         return this.#staleCache(cause, effect)
+      case 'missingContainer':
+        return findMissingContainer(this, cause, effect)
+      case 'forgottenPod':
+        return findForgottenPods(this.history, cause.objects, effect)
     }
   }
 
@@ -69,28 +84,51 @@ export class CauseFinder implements CauseSource {
     return record === undefined ? gap : [{ record }]
   }
 
-  #write(revision: number, effect: Recorded): Lookup {
-    return this.#one(
-      this.history.timelines.findCited(revision, effect),
-      `The record does not have the write at revision ${revision}.`
-    )
+  #write(id: WriteId, effect: Recorded): Lookup {
+    const write = findCitedWrite(this.history, id, effect)
+    return typeof write === 'string' ? write : [{ record: write }, ...this.#restoreOf(write, effect)]
   }
 
-  #lastChange(revision: number, aspects: readonly string[], effect: Recorded): Lookup {
-    let missing = revision
-    for (const write of this.history.lineage(this.history.timelines.findCited(revision, effect))) {
+  #lastChange(id: WriteId, aspects: readonly string[], effect: Recorded): Lookup {
+    const cited = findCitedWrite(this.history, id, effect)
+    if (typeof cited === 'string') return cited
+    let missing = id.revision
+    for (const write of this.history.lineage(cited)) {
       const { changes, previous } = write.entry
-      if (previous === 0 || changes.some(aspect => aspects.includes(aspect))) return [{ record: write, aspects }]
+      if (previous === 0 || changes.some(aspect => aspects.includes(aspect)))
+        return [{ record: write, aspects }, ...this.#restoreOf(write, effect, aspects)]
       missing = previous
     }
     return `The record does not have the write at revision ${missing}.`
   }
 
   #lastImportantChange(object: string, effect: Recorded): Lookup {
-    const isEarlier = (change: Change): boolean =>
-      isWrite(change) && change.position < effect.position && isSubstantial(this.history, change)
-    const record = this.history.changesOf(object).findLast(isEarlier)
-    return record === undefined ? [] : [{ record }]
+    const { history } = this
+    const write = history
+      .changesOf(object)
+      .filter(isWrite)
+      .findLast(
+        write =>
+          write.position < effect.position &&
+          isSubstantial(history, write) &&
+          !history.timelines.isLost(write, effect.position)
+      )
+    return write === undefined ? [] : [{ record: write }, ...this.#restoreOf(write, effect)]
+  }
+
+  /** Returns the restore that has made an earlier write count again, by undoing a later change of these aspects. */
+  #restoreOf(write: Write, effect: Recorded, aspects?: readonly string[]): Found[] {
+    const { history } = this
+    const restore = lastRestoreOf(history, write.entry.object, effect.position)
+    if (restore === undefined || restore.position < write.position) return []
+    if (history.timelines.isLost(write, effect.position)) return []
+    // This restore has brought back the write itself, which an earlier one had removed.
+    const isBroughtBack = isRevival(restore) || history.timelines.isLost(write, restore.position)
+    const hasUndoneChange =
+      aspects === undefined
+        ? restore.undone?.some(undone => isSubstantial(history, undone)) === true
+        : lastUndone(restore, aspects) !== undefined
+    return isBroughtBack || hasUndoneChange ? [{ record: restore }] : []
   }
 
   #deletion(object: string, uid: string | undefined, effect: Recorded): Lookup {

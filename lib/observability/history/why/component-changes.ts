@@ -1,6 +1,6 @@
 // Finds what has happened to a machine or an actor, and what keeps it from working now.
 
-import { type ClusterView, findObstacle } from './availability.js'
+import { type ClusterView, findObstacle, type Obstacle } from './availability.js'
 import type { ComponentState } from './components.js'
 import { type FaultSpan, stops } from './fault-spans.js'
 import type { History } from './history.js'
@@ -8,6 +8,7 @@ import { changesToExplain, importantChanges } from './importance.js'
 import { leaderSubjects, leadershipChangesOf } from './leaders.js'
 import { actorOfRecord, type Found } from './lookup.js'
 import { actorOf, isController, machineOf, nodeNamed } from './names.js'
+import { findOverloads, lastOverloadChangesOf, overloadChangesOf } from './overloads.js'
 import { memberChangesOf, removedMembersOf, withoutRemovedMembers } from './store-members.js'
 import { findWaiting, type Waiting } from './waiting.js'
 
@@ -50,7 +51,8 @@ function membershipChangesOf(history: History, name: string): ChainRecord[] {
 export function lastChangesOfComponent(history: History, name: string): ChainRecord[] {
   const changes = stopsAndElectionsOf(history, name)
   const lastStop = changes.findLast(({ entry }) => entry.type === 'fault')
-  const last = [lastStop, changes.at(-1), membershipChangesOf(history, name).at(-1)].flatMap(change => change ?? [])
+  const others = [membershipChangesOf(history, name).at(-1), ...lastOverloadChangesOf(history, name)]
+  const last = [lastStop, changes.at(-1), ...others].flatMap(change => change ?? [])
   return [...changesToExplain(history, nodeNamed(name)), ...new Set(last)].sort(byPosition)
 }
 
@@ -58,7 +60,8 @@ export const allChangesOfComponent = (history: History, name: string): ChainReco
   [
     ...importantChanges(history, nodeNamed(name)),
     ...stopsAndElectionsOf(history, name),
-    ...membershipChangesOf(history, name)
+    ...membershipChangesOf(history, name),
+    ...overloadChangesOf(history, name)
   ].sort(byPosition)
 
 const isGracefulStop = ({ fault }: FaultSpan): boolean => ['stop', 'shutdown'].includes(fault.entry.action)
@@ -66,21 +69,26 @@ const isGracefulStop = ({ fault }: FaultSpan): boolean => ['stop', 'shutdown'].i
 /** The other components exit almost at once. */
 const mayDrain = ({ actor, state }: ComponentState): boolean => actor === 'apiserver' && state === 'running'
 
+function overloadOf(history: History, address: string): Obstacle | undefined {
+  const origins = findOverloads(history, address)
+  return origins.length === 0 ? undefined : { text: `${address} is still overloaded.`, origins }
+}
+
 export function waitingOfComponent(view: ClusterView, name: string): Waiting[] {
   const { history } = view
   const components = withoutRemovedMembers(history, view.components)
   const removed = removedMembersOf(history).find(address => isOrRuns(name, address))
   if (removed !== undefined && !components.some(({ address }) => isOrRuns(name, address)))
-    return [{ object: name, text: `${removed} was removed from the store, and does not start again.`, faults: [] }]
+    return [{ object: name, text: `${removed} was removed from the store, and does not start again.`, origins: [] }]
   const isNode = history.lastWriteOf(nodeNamed(name)) !== undefined
   const ofNode = isNode ? findWaiting(view, nodeNamed(name)) : []
   const signals = history.faults.active.filter(span => isGracefulStop(span) && stops(span, name))
   if (signals.length > 0 && components.some(component => isOrRuns(name, component.address) && mayDrain(component)))
-    return [{ object: name, text: `${name} is shutting down.`, faults: signals.map(({ fault }) => fault) }]
+    return [{ object: name, text: `${name} is shutting down.`, origins: signals.map(({ fault }) => fault) }]
   const stopping = history.faults.active.filter(span => isMachine(name) && stops(span, name))
   if (stopping.length > 0) {
     const state = stopping.some(({ effect }) => effect === 'down') ? 'down' : 'paused'
-    const own = { object: name, text: `${name} is ${state}.`, faults: stopping.map(({ fault }) => fault) }
+    const own = { object: name, text: `${name} is ${state}.`, origins: stopping.map(({ fault }) => fault) }
     return [own, ...ofNode.filter(({ component }) => machineOf(component ?? '') !== name)]
   }
   const addresses = isMachine(name)
@@ -90,7 +98,7 @@ export function waitingOfComponent(view: ClusterView, name: string): Waiting[] {
     : [name]
   const needed = addresses.some(address => actorOf(address) === 'apiserver') ? [...addresses, 'store'] : addresses
   const own = needed.flatMap(component => {
-    const obstacle = findObstacle(view, component, undefined)
+    const obstacle = findObstacle(view, component, undefined) ?? overloadOf(history, component)
     return obstacle === undefined ? [] : [{ object: name, component, ...obstacle }]
   })
   return [...ofNode, ...own.filter(({ text }) => !ofNode.some(wait => wait.text === text))]

@@ -91,7 +91,7 @@ export function explainComponent(history: History, name: string, options: Explai
     ? `${describeActor(name)} is running`
     : `No actor named ${name} has started: either its name is wrong, or it has not been needed yet`
   const text = `${state}${faults.length > 0 ? ', and these faults are active on it:' : '.'}`
-  return { ...explanation, waiting: [describeWait(view, { object: name, text, faults }, '')] }
+  return { ...explanation, waiting: [describeWait(view, { object: name, text, origins: faults }, '')] }
 }
 
 interface Findings {
@@ -119,9 +119,9 @@ function explainChanges(
   return { steps, faults, object, waiting: waiting.map(item => describeWait(view, item, subject)) }
 }
 
-function describeWait(view: ClusterView, { text, object, component, faults, hold }: Waiting, subject: string): Wait {
+function describeWait(view: ClusterView, { text, object, component, origins, hold }: Waiting, subject: string): Wait {
   const chain = newChain(view)
-  for (const record of faults) chain.add({ record })
+  for (const record of origins) chain.add({ record })
   if (hold !== undefined) chain.addCauses(hold.causes, hold.record)
   const steps = chain.steps(subject)
   const change = hold === undefined ? '' : describeChangeSince(view.history, hold.record, steps)

@@ -9,6 +9,7 @@ import type {
   StallEntry,
   WriteEntry
 } from '../../../runtime/trace/index.js'
+import { ComponentLives } from './component-lives.js'
 import { FaultSpans, type Period } from './fault-spans.js'
 import { decisionOfRestore } from './restores.js'
 import { type Restore, Timelines } from './timelines.js'
@@ -23,6 +24,8 @@ export type Write = Recorded<WriteEntry>
 export interface Decision extends Recorded<DecisionEntry> {
   /** Set if this stands for a restore that has removed the object. */
   readonly isRemoval?: true | undefined
+  /** If this stands for a restore, the writes to the object that it has removed from the store, oldest first. */
+  readonly undone?: readonly Write[] | undefined
 }
 export type ObjectState = Readonly<Record<string, string | undefined>>
 export type Change = Write | Decision
@@ -38,10 +41,13 @@ const dropIntervalMs = 1_000
 export class History {
   readonly faults = new FaultSpans()
   readonly timelines = new Timelines()
+  readonly lives = new ComponentLives()
   /** The time of the oldest record, on the cluster's clock. */
   sinceMs: number | undefined
   readonly #records: HistoryRecord[] = []
   readonly #decisions = new Map<string, Decision>()
+  /** What each restore has done to the objects, by the restore's position. */
+  readonly #restoreDecisions = new Map<number, Decision[]>()
   readonly #changes = new Map<string, Change[]>()
   readonly #holds = new Map<string, Recorded<HoldEntry>[]>()
   readonly #stalls = new Map<string, Recorded<StallEntry>[]>()
@@ -83,10 +89,9 @@ export class History {
     return position < 0 ? undefined : { ...(this.#records[position] as HistoryRecord), position }
   }
 
-  /** Returns the write with this revision. If a restore has let it repeat, the one nearest to the time is meant. */
-  write(revision: number, atUs: number): Write | undefined {
-    const distanceOf = (write: Write): number => Math.abs(write.atUs - atUs)
-    return this.timelines.findAll(revision).sort((a, b) => distanceOf(a) - distanceOf(b))[0]
+  /** Returns the write that had this revision in the store at a time of the trace. The default is the end. */
+  write(revision: number, atUs = Number.POSITIVE_INFINITY): Write | undefined {
+    return this.timelines.findAt(revision, atUs)
   }
 
   /** Returns the write that this one replaced. */
@@ -96,6 +101,10 @@ export class History {
 
   decision(id: string): Decision | undefined {
     return this.#decisions.get(id)
+  }
+
+  decisionsOf(restore: Pick<Restore, 'position'>): readonly Decision[] {
+    return this.#restoreDecisions.get(restore.position) ?? []
   }
 
   /**
@@ -156,16 +165,21 @@ export class History {
   }
 
   #addRestore(restore: Restore): void {
+    const { timelines } = this
     const objects = [...this.#changes].map(([object, changes]) => ({
-      first: changes.find(isWrite),
+      writes: changes.filter(isWrite),
       before: this.lastWriteOf(object)
     }))
-    this.timelines.branch(restore)
-    for (const { first, before } of objects) {
+    timelines.branch(restore)
+    for (const { writes, before } of objects) {
+      const [first] = writes
       if (first === undefined) continue
       const after = this.lastWriteOf(first.entry.object)
-      const decision = decisionOfRestore(restore, { first, before, after }, this.timelines.lostRevision)
-      if (decision !== undefined) this.#add(decision)
+      const undone = writes.filter(write => timelines.isLost(write) && !timelines.isLost(write, restore.position))
+      const decision = decisionOfRestore(restore, { first, before, after, undone }, timelines.lostRevision)
+      if (decision === undefined) continue
+      this.#add(decision)
+      addToMultimap(this.#restoreDecisions, restore.position, decision)
     }
   }
 
@@ -185,6 +199,8 @@ export class History {
         return this.faults.add({ ...recorded, entry })
       case 'restore':
         return this.#addRestore({ ...recorded, entry })
+      case 'component':
+        return this.lives.add({ ...recorded, entry })
       case 'hit':
         return this.faults.addHit(entry.id, entry.client, recorded.position)
       case 'stall':

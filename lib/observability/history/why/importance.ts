@@ -1,9 +1,9 @@
 // Decides which changes of an object are important, and which of them a question about the object means.
 
-import { type Change, type History, isWrite, type Write } from './history.js'
+import { type Change, type Decision, type History, isWrite, type Recorded, type Write } from './history.js'
 import { findLastPodLoss } from './lost-pods.js'
 import { parseObjectName } from './names.js'
-import { idOfRestoreDecision, isRollback } from './restores.js'
+import { isRollback, lastRestoreOf, lastUndone } from './restores.js'
 
 const alwaysImportant = new Set(
   'created deleted terminating owner spec edits replicas template suspended node restarts holder NoExecute unschedulable Progressing Complete Failed'
@@ -65,11 +65,25 @@ function followsRecovery(history: History, write: Write): boolean {
  * - A recovery is explained together with the loss that it ends.
  * - The health of a workload is explained together with the last change of its spec, and the last pod that it has lost
  * since.
- * - A restore is explained together with the change that it has undone.
+ * - A restore is explained together with the change that it has undone. If that was a change of the spec, the restore
+ * counts as the last such change.
  */
 export function changesToExplain(history: History, object: string): Change[] {
-  const undone = undoneChanges(history, object)
-  if (undone.length > 0) return undone
+  const changes = storedChangesToExplain(history, object)
+  const restore = lastRestoreOf(history, object)
+  if (restore === undefined) return changes
+  const undone = undoneChangeOf(history, restore)
+  if (undone === undefined && isRollback(restore)) return changes
+  const writes = history.changesOf(object).filter(isWrite)
+  const laterWrites = writes.filter(write => write.position > restore.position && isSubstantial(history, write))
+  const hasSpec = writes.some(({ entry }) => entry.state?.spec !== undefined)
+  const hasSetSpec = hasSpec && (!isRollback(restore) || (undone !== undefined && isRequest(undone)))
+  if (laterWrites.some(write => (hasSetSpec ? isRequest(write) : isImportant(history, write)))) return changes
+  const later = changes.filter(({ position }) => position > restore.position)
+  return [...(undone === undefined ? [] : [undone]), restore, ...later]
+}
+
+function storedChangesToExplain(history: History, object: string): Change[] {
   const own = ownChangesToExplain(history, object)
   const loss = findLastPodLoss(history, object)
   // The chain of a Job's end has the pods that mattered.
@@ -90,19 +104,23 @@ export const isSubstantial = (history: History, write: Write): boolean =>
 export const importantChanges = (history: History, object: string): Change[] =>
   history.changesOf(object).filter(change => !isWrite(change) || isImportant(history, change))
 
-/** Returns nothing if the object has changed since, or if the restore has undone nothing of importance. */
-function undoneChanges(history: History, object: string): Change[] {
-  const restore = history.timelines.lastRestore
-  const decision = restore && history.decision(idOfRestoreDecision(restore, object))
-  if (decision === undefined) return []
-  const all = history.changesOf(object)
-  const writes = all.filter(isWrite).filter(write => isImportant(history, write))
-  if (writes.some(write => write.position > decision.position && isSubstantial(history, write))) return []
-  const lost = writes.filter(write => history.timelines.isLost(write))
-  const undone = lost.findLast(write => changes(write, 'created', 'deleted', 'spec', 'replicas')) ?? lost.at(-1)
-  const later = all.findLast(change => !isWrite(change) && change.position > decision.position)
-  if (undone === undefined && isRollback(decision)) return []
-  return [undone, decision, later].filter(change => change !== undefined)
+const isRequest = (write: Write): boolean => isSpecChange(write) || changes(write, 'deleted', 'terminating')
+
+/** Returns the most telling of the important writes that a restore has undone. */
+function undoneChangeOf(history: History, restore: Decision): Write | undefined {
+  const important = restore.undone?.filter(write => isImportant(history, write)) ?? []
+  return important.findLast(isRequest) ?? lastUndone(restore, ['replicas']) ?? important.at(-1)
+}
+
+const routineKinds = new Set(['Event', 'Lease', 'Endpoints', 'EndpointSlice', 'IPAddress'])
+
+/** Returns what a restore has done to the objects that people notice, without the heartbeats that it has undone. */
+export function notableDecisionsOf(history: History, restore: Pick<Recorded, 'position'>): Decision[] {
+  const isNotable = (decision: Decision): boolean => {
+    if (routineKinds.has(parseObjectName(decision.entry.object).kind)) return false
+    return !isRollback(decision) || undoneChangeOf(history, decision) !== undefined
+  }
+  return history.decisionsOf(restore).filter(isNotable)
 }
 
 function ownChangesToExplain(history: History, object: string): Change[] {
@@ -111,7 +129,7 @@ function ownChangesToExplain(history: History, object: string): Change[] {
   if (deletion[0] !== undefined)
     return deletion.filter(write => write === deletion[0] || !isSameRequest(write, deletion[0] as Write))
   const last = lineage.find(write => isImportant(history, write) && !followsRecovery(history, write))
-  const decision = history.changesOf(object).findLast(change => !isWrite(change) && !isRollback(change))
+  const decision = history.changesOf(object).findLast(change => !isWrite(change) && change.undone === undefined)
   // A write that only changed labels or annotations does not outdate a decision.
   const outdating = lineage.find(write => write.position <= (last?.position ?? -1) && isSubstantial(history, write))
   const isDecisionLater =

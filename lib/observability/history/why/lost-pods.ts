@@ -1,6 +1,7 @@
 // Finds the last pod that a workload lost for another reason than a change of its own spec.
 
 import type { Cause } from '../../../runtime/trace/index.js'
+import { findCitedWrite } from './cited-writes.js'
 import { type History, isWrite, type Write } from './history.js'
 import { actorOf, parseObjectName } from './names.js'
 
@@ -29,7 +30,7 @@ export function findLastPodLoss(history: History, workload: string): Write | und
   for (const object of history.objects()) {
     if (!object.startsWith(`Pod/${namespace}/`)) continue
     const losses = history.changesOf(object).filter(change => isWrite(change) && isLoss(history, change, controller))
-    const loss = (losses as Write[]).findLast(isOwned)
+    const loss = (losses as Write[]).findLast(write => isOwned(write) && !history.timelines.isLost(write))
     if (loss !== undefined && loss.position > (last?.position ?? -1)) last = loss
   }
   return last
@@ -45,9 +46,10 @@ function isLoss(history: History, write: Write, controller: string): boolean {
   if (changes.includes('phase') && (state?.phase === 'Failed' || hasSucceeded)) return true
   if (!changes.includes('terminating') && !changes.includes('deleted')) return false
   // A DaemonSet also deletes a pod because its node has changed.
-  const isChangeOfNode = (cause: Cause): boolean =>
-    typeof cause === 'object' &&
-    cause.type === 'state' &&
-    history.timelines.findCited(cause.revision, write)?.entry.resource === 'nodes'
+  const isChangeOfNode = (cause: Cause): boolean => {
+    if (typeof cause !== 'object' || cause.type !== 'state') return false
+    const cited = findCitedWrite(history, cause, write)
+    return typeof cited !== 'string' && cited.entry.resource === 'nodes'
+  }
   return actorOf(from) !== controller || entry.why?.causes.some(isChangeOfNode) === true
 }

@@ -2,6 +2,7 @@
 
 import { formatDuration } from '../../../runtime/std/index.js'
 import type { SilenceCause } from '../../../runtime/trace/index.js'
+import { findCitedWrite } from './cited-writes.js'
 import { coverageOf, type FaultSpan, type Period, stops } from './fault-spans.js'
 import {
   blocksDisk,
@@ -11,7 +12,7 @@ import {
   shortensTimeouts,
   strongest
 } from './fault-strength.js'
-import { type Change, type Decision, type History, isWrite, type Recorded } from './history.js'
+import { type Change, type Decision, type History, isWrite, type Recorded, type Write } from './history.js'
 import {
   actorOfRecord,
   addressesOf,
@@ -91,8 +92,8 @@ function clockSetbacks(history: History, { address, forMs }: SilenceCause, effec
 
 function periodOf(history: History, { forMs, lease }: SilenceCause, effect: Recorded): Period {
   if (lease === undefined) return periodBefore(effect, forMs)
-  const lastHeartbeat = history.timelines.findAll(lease.revision).findLast(({ entry }) => entry.object === lease.object)
-  if (lastHeartbeat === undefined) return periodBefore(effect, forMs + observationDelayMs)
+  const lastHeartbeat = findCitedWrite(history, lease, effect)
+  if (typeof lastHeartbeat === 'string') return periodBefore(effect, forMs + observationDelayMs)
   return periodBefore(effect, effect.clusterMs - lastHeartbeat.clusterMs)
 }
 
@@ -124,12 +125,14 @@ function reportsOfSender(
 const identityOf = ({ record: { entry, position } }: Found): string =>
   entry.type === 'decision' ? `${entry.object} ${entry.action}` : String(position)
 
-function hasLaterRenewal(
-  history: History,
-  { object, revision }: NonNullable<SilenceCause['lease']>,
-  effect: Recorded
-): boolean {
-  const isLaterRenewal = (change: Change): boolean =>
-    isWrite(change) && change.entry.revision > revision && change.position < effect.position
-  return history.changesOf(object).some(isLaterRenewal)
+/** After a restore, a later renewal need not have a higher revision. */
+function hasLaterRenewal(history: History, lease: NonNullable<SilenceCause['lease']>, effect: Recorded): boolean {
+  const seen = findCitedWrite(history, lease, effect)
+  const restoreOf = ({ atUs }: Recorded): number => history.timelines.restoreAt(atUs)?.position ?? -1
+  const isLater = (write: Write): boolean =>
+    typeof seen === 'string' || restoreOf(write) === restoreOf(seen)
+      ? write.entry.revision > lease.revision && !history.timelines.isLost(write, effect.position)
+      : write.position > seen.position
+  const renewals = history.changesOf(lease.object).filter(isWrite)
+  return renewals.some(write => write.position < effect.position && isLater(write))
 }

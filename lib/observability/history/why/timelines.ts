@@ -1,7 +1,7 @@
 // Finds writes by their revision. A restore starts a new timeline, which branches off at the backup's revision. From
 // there on, a revision may name a write in each timeline.
 
-import type { RestoreEntry } from '../../../runtime/trace/index.js'
+import type { RestoreEntry, WriteId } from '../../../runtime/trace/index.js'
 import type { Recorded, Write } from './history.js'
 
 export type Restore = Recorded<RestoreEntry>
@@ -48,40 +48,44 @@ export class Timelines {
     return timeline?.writes.get(revision)
   }
 
-  /** Returns the writes with this revision in all timelines, oldest first. */
-  findAll(revision: number): Write[] {
-    return this.#all.flatMap(({ writes }) => writes.get(revision) ?? [])
+  /** Returns the write that had this revision in the store at a time of the trace. */
+  findAt(revision: number, atUs: number): Write | undefined {
+    const next = this.#all.find(({ restore }) => restore !== undefined && restore.atUs > atUs)
+    return this.find(revision, next?.restore?.position)
   }
 
-  /** Whether a restore has removed this write from the store. */
-  isLost(write: Write): boolean {
-    return this.#all.length > 1 && this.find(write.entry.revision)?.position !== write.position
+  /** Returns the last restore up to a time of the trace. */
+  restoreAt(atUs: number): Restore | undefined {
+    return this.#all.findLast(({ restore }) => restore !== undefined && restore.atUs <= atUs)?.restore
+  }
+
+  /** Whether a restore has removed this write from the store at a position in the history. The default is the end. */
+  isLost(write: Write, position?: number): boolean {
+    return this.#all.length > 1 && this.find(write.entry.revision, position)?.position !== write.position
   }
 
   /**
-   * Returns the write that a record names as its cause. Its author may still have had a lost write in its cache. If the
-   * revision fits two writes, the one whose object is named more like the record's is taken.
+   * Returns the writes with this ID in all timelines up to a position, oldest first. There are several only if an
+   * object has reached the same generation at the same revision twice, or if the ID has no stamp.
    */
-  findCited(revision: number, effect: Recorded): Write | undefined {
-    const stored = this.find(revision, effect.position)
-    const earlier = this.findAll(revision).filter(({ position }) => position < effect.position)
-    const lost = earlier.findLast(write => write !== stored)
-    const hasReused = lost !== undefined && stored !== undefined && stored.position > lost.position
-    if (!hasReused) return stored ?? lost
-    if (stored.clusterMs > effect.clusterMs + recordLagMs) return lost
-    return likeness(lost, effect) > likeness(stored, effect) ? lost : stored
+  findAll({ revision, stamp }: WriteId, position: number): Write[] {
+    const timelines = this.#all.filter(({ restore }) => (restore?.position ?? -1) < position)
+    const writes = timelines.flatMap(({ writes }) => writes.get(revision) ?? [])
+    const mayRepeat = timelines.some(({ restore }) => restore !== undefined && restore.entry.revision < revision)
+    // A transaction can also write other objects than the recorded one, such as a quota.
+    return mayRepeat ? writes.filter(write => hasStamp(write, stamp)) : writes
+  }
+
+  /** Returns the restore that ended the timeline of a write. */
+  restoreAfter({ position }: Write): Restore | undefined {
+    return this.#all.find(({ restore }) => (restore?.position ?? -1) > position)?.restore
   }
 }
 
-/** An API server may record a write after a client has reacted to it, but not by more than this. */
-const recordLagMs = 1_000
+const uidOf = (stamp: string): string => stamp.slice(0, stamp.lastIndexOf('.'))
 
-/** Counts the letters that the names have in common at their start. A write that changes nothing ranks lower. */
-function likeness({ entry }: Write, effect: Recorded): number {
-  const nameOf = (object: string): string => object.slice(object.indexOf('/'))
-  const name = nameOf(entry.object)
-  const other = 'object' in effect.entry ? nameOf(effect.entry.object) : ''
-  let length = 0
-  while (length < name.length && name[length] === other[length]) length++
-  return length + (entry.changes.length > 0 ? 0.5 : 0)
+/** A watcher gets a removal with the object's last stored state, which may have an earlier generation. */
+function hasStamp({ entry }: Write, stamp: string | undefined): boolean {
+  if (stamp === undefined || entry.stamp === undefined) return true
+  return entry.changes.includes('deleted') ? uidOf(entry.stamp) === uidOf(stamp) : entry.stamp === stamp
 }

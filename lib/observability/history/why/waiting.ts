@@ -2,8 +2,7 @@
 // cannot work, its published reason may be out of date, and its condition is the answer instead.
 
 import type { Cause, FaultEffect, HoldEntry } from '../../../runtime/trace/index.js'
-import { type ClusterView, findObstacle } from './availability.js'
-import type { Fault } from './fault-spans.js'
+import { type ClusterView, findObstacle, type Obstacle } from './availability.js'
 import { type Change, isWrite, type ObjectState, type Recorded, type Write } from './history.js'
 import { describeLine, nearestInLine } from './lines.js'
 import { actorOf, describeActor, fillIn, nodeNamed, parseObjectName } from './names.js'
@@ -15,7 +14,7 @@ export interface Waiting {
   readonly text: string
   /** The component that has to act, if there is one. */
   readonly component?: string | undefined
-  readonly faults: readonly Fault[]
+  readonly origins: Obstacle['origins']
   /** The record of a published reason, and the causes that it gives. */
   readonly hold?: { readonly record: Recorded; readonly causes: readonly Cause[] }
 }
@@ -35,7 +34,7 @@ export function findWaiting(view: ClusterView, subject: string): Waiting[] {
   return waiting
 }
 
-const hasCause = ({ faults, hold }: Waiting): boolean => faults.length > 0 || (hold?.causes.length ?? 0) > 0
+const hasCause = ({ origins, hold }: Waiting): boolean => origins.length > 0 || (hold?.causes.length ?? 0) > 0
 
 /** Returns a dependent on which a request of its owner's controller fails, such as a pod that keeps its finalizer. */
 function findHeldDependent(view: ClusterView, owner: string): string | undefined {
@@ -74,13 +73,13 @@ function waitingOf(view: ClusterView, object: string, subject: string): { found:
     const isHeld = obstacle === undefined && holds.some(({ entry }) => entry.holder === component)
     // A published reason says more than the need, except that it does not say that the object is Terminating.
     if (text !== undefined && (!isHeld || state?.terminating !== undefined))
-      found.push({ object, text: toSentence(fillIn(text, object, subject)), component, faults: [] })
-    if (obstacle !== undefined) found.push({ object, text: obstacle.text, component, faults: obstacle.faults })
+      found.push({ object, text: toSentence(fillIn(text, object, subject)), component, origins: [] })
+    if (obstacle !== undefined) found.push({ object, text: obstacle.text, component, origins: obstacle.origins })
   }
   for (const record of holds.filter(({ entry }) => !blocked.has(entry.holder))) {
     const { holder, text, causes = [], author = describeActor(record.address) } = record.entry
     const sentence = toSentence(`${author} ${fillIn(text, object, subject)}${describeLine(history, record)}`)
-    found.push({ object, text: sentence, component: holder, faults: [], hold: { record, causes } })
+    found.push({ object, text: sentence, component: holder, origins: [], hold: { record, causes } })
     if (record.entry.line === 'statuses') found.push(...rulesOn(view, object, holder))
     waitsFor.push(...(record.entry.waitsFor ?? []))
   }
@@ -115,7 +114,7 @@ const podFaultTexts: Partial<Record<FaultEffect, string>> = {
 function faultsOnPod({ history }: ClusterView, object: string, subject: string): Waiting[] {
   return history.faults.active.flatMap(({ pods, effect, fault }) => {
     const text = pods.includes(object) ? podFaultTexts[effect] : undefined
-    return text === undefined ? [] : [{ object, text: fillIn(text, object, subject), faults: [fault] }]
+    return text === undefined ? [] : [{ object, text: fillIn(text, object, subject), origins: [fault] }]
   })
 }
 
@@ -123,7 +122,7 @@ function faultsOnPod({ history }: ClusterView, object: string, subject: string):
 function rulesOn({ history }: ClusterView, object: string, client: string): Waiting[] {
   const faults = history.faults.active.filter(({ hits }) => hits.has(client)).map(({ fault }) => fault)
   const text = `A fault of the API has affected requests of ${describeActor(client)}.`
-  return faults.length === 0 ? [] : [{ object, text, component: client, faults }]
+  return faults.length === 0 ? [] : [{ object, text, component: client, origins: faults }]
 }
 
 /** Returns what the API server has refused since a node was cordoned, for the pods that are still on it. */
@@ -140,7 +139,7 @@ function refusedEvictions({ history }: ClusterView, node: string, subject: strin
     const isOnNode =
       last?.state?.node !== undefined && nodeNamed(last.state.node) === node && last.state.terminating === undefined
     if (refusal === undefined || !isOnNode || last.changes.includes('deleted')) continue
-    if (found.push({ object, text: describeChange(history, refusal, subject), faults: [] }) === objectsMax) break
+    if (found.push({ object, text: describeChange(history, refusal, subject), origins: [] }) === objectsMax) break
   }
   return found
 }

@@ -15,6 +15,8 @@ export function replaceTimesOfDay(text: string, nowMs: number, format: (ms: numb
   })
 }
 
-/** A page has its own button for a deletion, and may have no cluster that kubectl could reach. */
+/** A page has its own button for a deletion. It may have no cluster that kubectl could reach, and it has no flags. */
 export const withoutCommands = (text: string): string =>
-  text.replace(/run `kubectl delete (\w+) ([^`]+)`/, 'delete the $1 $2 under Objects')
+  text
+    .replace(/run `kubectl delete (\w+) ([^`]+)`/, 'delete the $1 $2 under Objects')
+    .replace(/ \(or [^()]*--[^()]*\)/, '')

@@ -3,6 +3,7 @@
 import t from 'tap'
 import { SimulatedHost } from '../../../../lib/hosts/simulator/experiment/simulated-cluster-adapter.js'
 import { clusterActors } from '../../../../lib/hosts/simulator/node/cluster-seed.js'
+import { FailingRequests } from '../../../../lib/kubernetes/apiserver/filters/failing-requests.js'
 import { requestProblems } from '../../../../lib/kubernetes/health/request-problems.js'
 import { formatExplanation } from '../../../../lib/observability/history/why/index.js'
 
@@ -76,8 +77,35 @@ t.test('`status` and `why` name the flood that costs a leader its Lease', async 
   const explanation = why('control-0/scheduler')
   t.match(explanation, /You flooded.*\n.*Lease.* waiting \S+ for a core, because .*\n.*gave up Lease kube-scheduler/)
   t.match(explanation, blame)
+  t.match(why('apiserver'), /You flooded.*became overloaded, because \d+% .*greedy\..*is still overloaded\.$/s)
   pass(30_000)
   t.strictSame(problems(), [], 'the problem ends with the overload')
+  t.match(why('apiserver'), /You flooded.*became overloaded,.*was no longer overloaded,.*is running\.$/s)
+})
+
+t.test('the history has the start and the end of a streak of 429s, and blames the user with the most', async t => {
+  const decisions = []
+  const recordDecision = (_object, action, why) => String(decisions.push({ action, ...why }))
+  const ctx = { nowMs: 0, keepsHistory: true, timer: () => undefined, recordDecision }
+  const requests = new FailingRequests(ctx as never)
+  const causes = [{ type: 'fault', id: 'flood-1' }]
+  for (let count = 0; count < 9; count++)
+    requests.record({ status: 429, priorityLevel: 'low', example: 'greedy', causes })
+  requests.record({ status: 429, priorityLevel: 'low', example: 'victim' })
+  for (let count = 0; count < 9; count++) requests.record({ status: 500, example: 'get pods' })
+  for (; ctx.nowMs < 10_000; ctx.nowMs += 1_000) requests.publish()
+  t.strictSame(decisions, [
+    {
+      action: 'became overloaded at priority level low',
+      reason: 'it had no free seat, and 90% of the rejected requests came from greedy',
+      causes
+    },
+    {
+      action: 'was no longer overloaded at priority level low',
+      reason: 'it had rejected no request for 5 s',
+      causes: ['1']
+    }
+  ])
 })
 
 t.test('the last watcher gets a change later the more watchers there are', async t => {

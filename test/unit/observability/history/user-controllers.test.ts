@@ -61,7 +61,7 @@ t.test('a cause lasts through one delay, but not through the polls that follow',
   const writes = cluster.records.filter(({ entry }) => entry.object?.startsWith('Secret/default/run-'))
   const creation = [Number(resourceVersion)]
   t.strictSame(
-    writes.map(({ entry }) => entry.why?.causes ?? []),
+    writes.map(({ entry }) => entry.why?.causes.map(({ revision }) => revision) ?? []),
     [creation, creation, [], []]
   )
 })

@@ -8,7 +8,7 @@ import type { ClusterHistory } from '../../../../observability/history/cluster/i
 import { componentsAt } from '../../../../observability/history/story/index.js'
 import {
   type Change,
-  causeRevisionsOf,
+  causingWritesOf,
   type History,
   stepsLeadingTo
 } from '../../../../observability/history/why/index.js'
@@ -159,7 +159,7 @@ class ConsequenceSearch {
     if (write === undefined) return ids.has(message.cause)
     const isInChain = (revision: number): boolean =>
       this.#revisions.has(revision) || this.#deliveries.has(`${message.from} ${revision}`)
-    return causeRevisionsOf(this.#causes, write).some(isInChain)
+    return causingWritesOf(this.#causes, write).some(({ entry }) => isInChain(entry.revision))
   }
 
   #hasRevisionIn(first: number, last: number): boolean {

@@ -5,12 +5,13 @@ import { actorNameOf, isOutsideCluster, machineOf } from '../../../../observabil
 import {
   authorOf,
   type Change,
-  causeRevisionsOf,
+  causingWritesOf,
   describeChange,
   type History,
   parseObjectName
 } from '../../../../observability/history/why/index.js'
 import type { ObjectRecord, TracedObject, WriteEntry } from '../../../../runtime/trace/index.js'
+import { originOf } from '../objects/version-origins.js'
 import { type ObjectChange, resourceOf } from './watch-query.js'
 
 /** One transaction can write several objects, so a revision alone does not name a write. */
@@ -62,12 +63,14 @@ export class WriteLog {
 
   find({ key, revision }: WriteId): Write | undefined {
     const versions = this.#history.objectVersions(key)
-    const index = versions.findLastIndex(version => version.revision === revision)
+    const index = versions.findLastIndex(
+      (version, index) => version.revision === revision && this.#isWritten(version, versions[index - 1])
+    )
     const record = versions[index]
     const previous = versions[index - 1]
     const object = record?.object ?? previous?.object
     if (record === undefined || object === undefined || object === null) return undefined
-    const recorded = this.#entryOf(revision, object)
+    const recorded = this.#entryOf(record, object)
     const isCreation = recorded?.entry.previous === 0
     const before = isCreation ? undefined : (previous?.object ?? undefined)
     const isBeforeKnown = recorded === undefined || isCreation || recorded.entry.previous === previous?.revision
@@ -113,7 +116,7 @@ export class WriteLog {
   /** Returns the newest write that this one names as a cause. */
   causeOf({ recorded }: Write): Write | undefined {
     if (recorded === undefined) return undefined
-    const revisions = causeRevisionsOf(this.#causes, recorded)
+    const revisions = causingWritesOf(this.#causes, recorded).map(({ entry }) => entry.revision)
     const causes = this.#records.filter(({ revision }) => revisions.includes(revision)).map(record => this.find(record))
     return causes.findLast(write => this.#cites(recorded, write?.recorded))
   }
@@ -128,16 +131,20 @@ export class WriteLog {
     return describeChange(this.#causes, { ...recorded, entry: { ...recorded.entry, why } }, '')
   }
 
-  #entryOf(revision: number, { kind, metadata }: TracedObject): Write['recorded'] {
-    return this.#causes.timelines.findAll(revision).findLast(({ entry }) => {
-      const named = parseObjectName(entry.object)
-      return named.kind === kind && named.name === metadata.name
-    })
+  /** No watcher was sent a version from before the cluster's start, or one that a restore has brought back. */
+  #isWritten(version: ObjectRecord, previous: ObjectRecord | undefined): boolean {
+    const object = version.object ?? previous?.object ?? undefined
+    return object !== undefined && originOf(this.#history, version, object) === 'written'
+  }
+
+  #entryOf({ revision, atUs }: ObjectRecord, { kind, metadata }: TracedObject): Write['recorded'] {
+    const write = this.#causes.write(revision, atUs)
+    const named = write && parseObjectName(write.entry.object)
+    return named?.kind === kind && named.name === metadata.name ? write : undefined
   }
 
   #cites(effect: Change, cause: Write['recorded']): boolean {
-    if (cause === undefined || !causeRevisionsOf(this.#causes, effect).includes(cause.entry.revision)) return false
-    return this.#causes.timelines.findCited(cause.entry.revision, effect) === cause
+    return cause !== undefined && causingWritesOf(this.#causes, effect).includes(cause)
   }
 }
 
