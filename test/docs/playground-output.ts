@@ -98,7 +98,7 @@ function objectsIn(history, untilUs) {
     const versions = history.objectVersions(key)
     const { kind, metadata } = object ?? versions.findLast(version => version.object !== null).object
     if (kind === 'Event' || kind === 'Lease') continue
-    for (const { atUs, what, differences } of changeHistoryOf(versions, untilUs)) {
+    for (const { atUs, what, differences } of changeHistoryOf(history, key, untilUs)) {
       if (what !== 'changed') lines.push({ atUs, text: `${kind} ${metadata.name} is ${what}` })
       for (const { path, before, after } of differences)
         lines.push({

@@ -45,6 +45,9 @@ export function withDisplayTimes(text: string, us: number): string {
 export const formatDisplayTime = (us: number, spanUs?: number): string =>
   formatMoment(shownUsAt(us), spanUs, shownOriginUs())
 
+/** Stands for the time of a change that was made before the cluster was last started. */
+export const beforeRecording = 'before the recording'
+
 /** Formats the time that passed on the cluster's clock between two trace times. */
 export const formatElapsed = (fromUs: number, toUs: number): string =>
   formatDurationUs(displayedHistory.value.time.elapsedUs(fromUs, toUs))

@@ -47,8 +47,17 @@ function compare(path: string, before: unknown, after: unknown, found: Differenc
         })
     }
   }
-  const difference = { path, before: formatValue(before), after: formatValue(after) }
-  if (difference.before !== difference.after) found.push(difference)
+  const oldText = formatValue(before)
+  const newText = formatValue(after)
+  if (oldText !== newText) found.push({ path, before: excerptOf(oldText, newText), after: excerptOf(newText, oldText) })
+}
+
+/** Shortens a long text to a part in which it differs from the other. */
+function excerptOf(text: string, other: string): string {
+  let common = 0
+  while (common < text.length && text[common] === other[common]) common++
+  const rest = common < valueLengthMax - 1 ? text : `…${text.slice(common - valueLengthMax / 2)}`
+  return rest.length > valueLengthMax ? `${rest.slice(0, valueLengthMax - 1)}…` : rest
 }
 
 function compareFields(path: string, before: Fields, after: Fields, found: Difference[], depth: number): void {
@@ -85,13 +94,10 @@ function compareEntries(
     compare(`${path}[${key}]`, oldEntries.get(key), newEntries.get(key), found, depth + 1)
 }
 
-/** Formats a value briefly. A condition is shown as its status and reason. */
+/** A condition is shown as its status and reason. */
 function formatValue(value: unknown): string {
   if (value === undefined || value === null) return ''
   if (isMap(value) && typeof value.status === 'string') return [value.status, value.reason].filter(Boolean).join(', ')
-  const text =
-    typeof value === 'string'
-      ? value
-      : JSON.stringify(value, (name, fieldValue) => (ignoredFields.has(name) ? undefined : fieldValue))
-  return text.length > valueLengthMax ? `${text.slice(0, valueLengthMax - 1)}…` : text
+  if (typeof value === 'string') return value
+  return JSON.stringify(value, (name, fieldValue) => (ignoredFields.has(name) ? undefined : fieldValue))
 }

@@ -1,10 +1,11 @@
 // Summarizes an object for the details panel: its main fields, its conditions and its history.
 
 import { formatLabelSelector, formatSelector, parseTime, selectorOfMap } from '../../../../kubernetes/object/index.js'
-import type { ClusterTime } from '../../../../observability/history/cluster/index.js'
+import type { ClusterHistory, ClusterTime } from '../../../../observability/history/cluster/index.js'
 import { getOwn } from '../../../../runtime/std/index.js'
 import { hiddenText, type ObjectRecord, type TracedObject } from '../../../../runtime/trace/index.js'
 import { type Difference, diffObjects } from './differences.js'
+import { isCreation, originOf, type VersionOrigin } from './version-origins.js'
 
 export interface DetailField {
   readonly name: string
@@ -176,38 +177,47 @@ export function agoUs(time: unknown, clock: ClusterTime, us: number): number | u
 // History ---------------------------------------------------------------------------------------------
 
 export interface ObjectChange {
-  readonly atUs: number
+  /** This is undefined if the change was made before the recording. */
+  readonly atUs: number | undefined
   readonly revision: number
-  readonly what: 'created' | 'changed' | 'deleted' | 'first seen'
+  /** A `changed` object has differences, unless the record hides them. */
+  readonly what: 'created' | 'changed' | 'deleted' | 'first seen' | 'restored' | 'removed by a restore'
   readonly differences: readonly Difference[]
 }
 
 const changesMax = 100
 
-/**
- * Returns the object's changes up to `us`, newest first. An object that already existed at `knownSinceUs` is reported
- * as 'first seen' instead of 'created'.
- */
-export function changeHistoryOf(versions: readonly ObjectRecord[], us: number, knownSinceUs = 0): ObjectChange[] {
+/** Returns the object's changes up to `us`, newest first. */
+export function changeHistoryOf(history: ClusterHistory, key: string, us: number): ObjectChange[] {
+  const versions = history.objectVersions(key)
   const changes: ObjectChange[] = []
-  for (let i = versions.length - 1; i >= 0 && changes.length < changesMax; i--) {
-    const { atUs, revision, object } = versions[i] as ObjectRecord
-    if (atUs > us) continue
-    const before = versions[i - 1]?.object ?? undefined
-    if (object === null) changes.push({ atUs, revision, what: 'deleted', differences: [] })
-    else if (before === undefined)
-      changes.push({
-        atUs,
-        revision,
-        what: i === 0 && knownSinceUs > 0 && atUs <= knownSinceUs ? 'first seen' : 'created',
-        differences: []
-      })
-    else {
-      const found = diffObjects(before, object)
-      if (found.length > 0) changes.push({ atUs, revision, what: 'changed', differences: found })
-    }
+  for (let index = versions.length - 1; index >= 0 && changes.length < changesMax; index--) {
+    const version = versions[index] as ObjectRecord
+    if (version.atUs > us) continue
+    const before = versions[index - 1]?.object ?? undefined
+    const object = version.object ?? before
+    const origin = object === undefined ? 'written' : originOf(history, version, object)
+    const what = kindOfChange(history, version, before, origin)
+    const differences = before === undefined || version.object === null ? [] : diffObjects(before, version.object)
+    // Every write changes something. If the record shows nothing, it is a heartbeat or the hidden data of a Secret.
+    const isHeartbeat = before !== undefined && version.object !== null && differences.length === 0
+    if (isHeartbeat && before.kind !== 'Secret') continue
+    const atUs = origin === 'earlier' ? undefined : version.atUs
+    changes.push({ atUs, revision: version.revision, what, differences })
   }
   return changes
+}
+
+function kindOfChange(
+  history: ClusterHistory,
+  version: ObjectRecord,
+  before: TracedObject | undefined,
+  origin: VersionOrigin
+): ObjectChange['what'] {
+  if (version.object === null) return origin === 'restored' ? 'removed by a restore' : 'deleted'
+  if (origin === 'restored') return 'restored'
+  if (before !== undefined) return 'changed'
+  return origin === 'written' && isCreation(history, version, version.object) ? 'created' : 'first seen'
 }
 
 /** Returns false if applying the object would write the mask of a redacted field into the cluster. */

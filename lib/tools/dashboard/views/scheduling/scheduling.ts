@@ -18,6 +18,7 @@ import type { ClusterHistory } from '../../../../observability/history/cluster/i
 import { formatNameList } from '../../../../observability/history/story/index.js'
 import { formatCount, getOwn } from '../../../../runtime/std/index.js'
 import type { ObjectRecord, TracedObject } from '../../../../runtime/trace/index.js'
+import { isCreation, originOf } from '../objects/version-origins.js'
 
 export interface PluginRow {
   readonly name: string
@@ -43,7 +44,7 @@ export interface CandidateNode {
 }
 
 export interface SchedulingReport {
-  /** The time at which the pod was bound, or undefined if it is still pending. */
+  /** The time at which the pod was bound, or undefined if it is still pending or the record lacks its binding. */
   readonly boundUs: number | undefined
   readonly node: string
   readonly sentences: readonly string[]
@@ -79,33 +80,57 @@ export function explainScheduling(history: ClusterHistory, key: string, us: numb
   const versions = history.objectVersions(key).filter(({ atUs }) => atUs <= us)
   const latest = versions.findLast(({ object }) => object !== null)
   if (latest?.object?.kind !== 'Pod') return undefined
-  const bindingIndex = versions.findIndex(({ object }) => nodeOf(object) !== '')
-  if (bindingIndex === -1) return explainPendingPod(latest.object, history.objectRecordsAt(us))
-  const binding = versions[bindingIndex] as ObjectRecord
-  const before = versions[bindingIndex - 1]?.object
-  const node = nodeOf(binding.object)
-  const base = { boundUs: binding.atUs, node, candidates: [], rows: [], others: [] }
-  if (!before) {
-    const isOld = binding.atUs <= history.sinceUs
-    return {
-      ...base,
-      sentences: [
-        isOld
-          ? 'The pod was bound before the recording began.'
-          : `The pod was created on ${node}, so no scheduler was involved.`
-      ]
-    }
-  }
+  const binding = findBinding(history, versions, latest.object)
+  if (binding === undefined) return explainPendingPod(latest.object, history.objectRecordsAt(us))
+  const { version, before, boundUs } = binding
+  const node = nodeOf(version.object)
+  const base = { boundUs, node, candidates: [], rows: [], others: [] }
+  if (boundUs === undefined) return { ...base, sentences: [describeUnrecordedBinding(history, version)] }
+  if (before === undefined)
+    return { ...base, sentences: [`The pod was created on ${node}, so no scheduler was involved.`] }
   const other = otherScheduler(before)
   if (other !== undefined)
     return { ...base, sentences: [`${other} bound the pod. The dashboard cannot explain its decisions.`] }
-  let report = reportCache.get(binding)
+  let report = reportCache.get(version)
   if (report === undefined) {
-    const { explanation, nominated } = runScheduler(before, objectsStoredBefore(history, binding))
+    const { explanation, nominated } = runScheduler(before, objectsStoredBefore(history, version))
     report = { ...base, ...buildTable(explanation, node), sentences: explainChoice(explanation, node, nominated) }
-    reportCache.set(binding, report)
+    reportCache.set(version, report)
   }
   return report
+}
+
+interface Binding {
+  /** The first version that has the node, and the pod before it. */
+  readonly version: ObjectRecord
+  readonly before: TracedObject | undefined
+  /** This is undefined if that version is not the binding itself, or has no time. */
+  readonly boundUs: number | undefined
+}
+
+/** Returns undefined for a pending pod. Earlier pods with the same name do not count. */
+function findBinding(
+  history: ClusterHistory,
+  versions: readonly ObjectRecord[],
+  pod: TracedObject
+): Binding | undefined {
+  if (nodeOf(pod) === '') return undefined
+  const own = versions.filter(({ object }) => object !== null && object.metadata.uid === pod.metadata.uid)
+  // A restore can undo a binding, and the pod is then bound again.
+  const index = own.findLastIndex(({ object }) => nodeOf(object) === '') + 1
+  const version = own[index] as ObjectRecord
+  const before = own[index - 1]?.object ?? undefined
+  const isWritten = originOf(history, version, pod) === 'written'
+  const isBinding = isWritten && (before !== undefined || isCreation(history, version, pod))
+  return { version, before, boundUs: isBinding ? version.atUs : undefined }
+}
+
+function describeUnrecordedBinding(history: ClusterHistory, version: ObjectRecord): string {
+  const node = nodeOf(version.object)
+  const origin = originOf(history, version, version.object as TracedObject)
+  if (origin === 'restored') return `A restore brought the pod back on ${node}. The record does not have its binding.`
+  if (origin === 'earlier' || version.atUs <= history.sinceUs) return 'The pod was bound before the recording began.'
+  return `The pod is on ${node}, but the record does not have its binding.`
 }
 
 /** Results are cached by the record of the binding, because the history before a binding never changes. */
@@ -255,7 +280,7 @@ function summarizeOtherNodes(names: readonly string[], plugins: SchedulingExplan
 export interface ScheduledPod {
   readonly key: string
   readonly name: string
-  /** The time at which the pod was bound, or undefined if it is still pending. */
+  /** The time at which the pod was bound, or undefined if it is still pending or the record lacks its binding. */
   readonly boundUs: number | undefined
   readonly node: string
 }
@@ -267,12 +292,10 @@ export function recentlyScheduledPods(history: ClusterHistory, us: number): Sche
   const found: ScheduledPod[] = []
   for (const { key, object } of history.objectRecordsAt(us, 'pods/')) {
     if (object === null || object.status?.phase === 'Succeeded' || object.status?.phase === 'Failed') continue
-    const node = nodeOf(object)
-    const boundUs =
-      node === '' ? undefined : history.objectVersions(key).find(version => nodeOf(version.object) !== '')?.atUs
-    found.push({ key, name: object.metadata.name, boundUs, node })
+    const versions = history.objectVersions(key).filter(({ atUs }) => atUs <= us)
+    const boundUs = findBinding(history, versions, object)?.boundUs
+    found.push({ key, name: object.metadata.name, boundUs, node: nodeOf(object) })
   }
-  return found
-    .sort((a, b) => (b.boundUs ?? Number.POSITIVE_INFINITY) - (a.boundUs ?? Number.POSITIVE_INFINITY) || 0)
-    .slice(0, scheduledMax)
+  const rankOf = ({ node, boundUs = -1 }: ScheduledPod): number => (node === '' ? Number.MAX_SAFE_INTEGER : boundUs)
+  return found.sort((a, b) => rankOf(b) - rankOf(a)).slice(0, scheduledMax)
 }

@@ -10,7 +10,7 @@ import {
   toManifest,
   yamlOf
 } from '../../../../../lib/tools/dashboard/views/index.js'
-import { object, removed, second, stored } from '../../../observability/history/trace-record-builders.js'
+import { historyFrom, object, removed, second, stored } from '../../../observability/history/trace-record-builders.js'
 
 t.test('a diff lists the path, old value and new value of each changed field', t => {
   const table: readonly (readonly [unknown, unknown, readonly string[]])[] = [
@@ -34,6 +34,40 @@ t.test('a diff lists the path, old value and new value of each changed field', t
   t.end()
 })
 
+function changesIn(records, us = 100 * second) {
+  const { key } = records.find(({ what }) => what === 'object')
+  return changeHistoryOf(historyFrom(records), key, us).map(({ atUs, what }) => `${atUs ?? 'earlier'} ${what}`)
+}
+
+t.test('a change from before the start of the cluster has no time', async t => {
+  const clock = { what: 'clock', atUs: 0, clusterMs: Date.UTC(2030, 0, 1, 12, 0, 0, 900), scale: 1 }
+  const map = (time, a) =>
+    object('ConfigMap', 'a', { metadata: { creationTimestamp: `2030-01-01T${time}Z` }, spec: { a } })
+  const old = [stored(0, 1, map('11:00:00', 1)), stored(0, 2, map('11:00:00', 2)), stored(9, 3, map('11:00:00', 3))]
+  t.strictSame(changesIn([clock, ...old]), ['9 changed', 'earlier changed', 'earlier first seen'])
+  t.strictSame(changesIn([clock, stored(0, 1, map('12:00:00', 1))]), ['0 created'])
+  t.strictSame(changesIn([clock, stored(9 * second, 7, map('12:00:01', 1))]), ['9000000 first seen'])
+})
+
+t.test('a restore is not shown as a creation or a deletion', async t => {
+  const entry = { type: 'restore', id: 'r', backupRevision: 1, backupTerm: 1, revision: 1, term: 2 }
+  const restore = { what: 'history', atUs: 3, clusterMs: 0, address: 'root/main', entry }
+  const map = object('ConfigMap', 'a')
+  t.strictSame(changesIn([stored(1, 1, map), removed(2, 2, map), restore, stored(4, 1, map)]), [
+    '4 restored',
+    '2 deleted',
+    '1 created'
+  ])
+  t.strictSame(changesIn([stored(2, 2, map), restore, removed(4, 1, map)]), ['4 removed by a restore', '2 created'])
+})
+
+t.test('an edit is listed even if it is hidden, or at the end of a long value', async t => {
+  const secret = { ...object('Secret', 'a'), data: { password: '(hidden)' } }
+  t.strictSame(changesIn([stored(1, 1, secret), stored(2, 2, secret)]), ['2 changed', '1 created'])
+  const [difference] = diffObjects({ text: `${'x'.repeat(200)}old` }, { text: `${'x'.repeat(200)}new` })
+  t.match(`${difference?.before} ${difference?.after}`, /^…x+old …x+new$/)
+})
+
 t.test('the history lists changes up to the given time, newest first, and skips versions without differences', t => {
   const web = (replicas: number) => object('Deployment', 'web', { spec: { replicas } })
   const versions = [
@@ -43,8 +77,7 @@ t.test('the history lists changes up to the given time, newest first, and skips 
     removed(4, 4, web(2)),
     stored(5, 5, web(7))
   ]
-  const changesUntil = (us: number, since = 0) =>
-    changeHistoryOf(versions, us, since).map(({ atUs, what }) => `${atUs} ${what}`)
+  const changesUntil = (us: number, since = 0) => changesIn([...versions, { what: 'snapshot', atUs: since }], us)
   t.strictSame(changesUntil(4), ['4 deleted', '3 changed', '1 created'])
   t.strictSame(changesUntil(5)[0], '5 created')
   t.strictSame(changesUntil(3, second), ['3 changed', '1 first seen'])

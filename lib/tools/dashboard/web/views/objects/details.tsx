@@ -16,7 +16,7 @@ import {
 } from '../../../views/index.js'
 import { ConsoleButtons } from '../../console/consoles.js'
 import type { DashboardState } from '../../dashboard-state.js'
-import { formatDisplayTime } from '../../format-time.js'
+import { beforeRecording, formatDisplayTime } from '../../format-time.js'
 import { LazyFaultForm } from '../../lazy-fault-form.js'
 import { performOnce } from '../../pending-actions.js'
 import { isStatusUnknown } from '../../stopped-cluster.js'
@@ -60,19 +60,28 @@ export function ObjectDetails({ dashboard, objects, name, us }: DetailsProps) {
       {close}
       <p class="soft">{[kind, metadata.namespace].filter(Boolean).join(' in ')}</p>
       <h2 title={metadata.name}>{metadata.name}</h2>
-      {deletedUs !== undefined && <p class="bad">deleted at {formatDisplayTime(deletedUs)}</p>}
+      {deletedUs !== undefined && <Deletion dashboard={dashboard} name={name} us={deletedUs} />}
       {deletedUs === undefined && <p class={isUnknown ? 'soft' : health.level}>{status}</p>}
       {deletedUs === undefined && <RootCause dashboard={dashboard} objects={objects} name={name} />}
       <Actions dashboard={dashboard} name={name} object={object} isDeleted={deletedUs !== undefined} />
       <SummaryFields dashboard={dashboard} objects={objects} object={object} />
-      <Conditions dashboard={dashboard} object={object} us={us} />
+      <Conditions dashboard={dashboard} object={object} us={deletedUs ?? us} />
       <Events dashboard={dashboard} objects={objects} object={object} us={us} />
-      <History dashboard={dashboard} versions={versions} us={us} />
+      <History dashboard={dashboard} name={name} us={us} />
       <details>
         <summary>YAML</summary>
         <pre>{yamlOf(object)}</pre>
       </details>
     </section>
+  )
+}
+
+function Deletion({ dashboard, name, us }: Omit<DetailsProps, 'objects'>) {
+  const [{ what = 'deleted', atUs } = {}] = changeHistoryOf(dashboard.history, name, us)
+  return (
+    <p class="bad">
+      {what} {atUs === undefined ? beforeRecording : `at ${formatDisplayTime(atUs)}`}
+    </p>
   )
 }
 
@@ -321,29 +330,29 @@ function Events({ dashboard, objects, object, us }: Omit<DetailsProps, 'name'> &
 
 const differencesMax = 8
 
-function History({
-  dashboard,
-  versions,
-  us
-}: {
-  readonly dashboard: DashboardState
-  readonly versions: readonly ObjectRecord[]
-  readonly us: number
-}) {
-  const { sinceUs } = dashboard.history
+function History({ dashboard, name, us }: Omit<DetailsProps, 'objects'>) {
+  const { history } = dashboard
+  const versions = history.objectVersions(name)
   const last = versions.findLastIndex(({ atUs }) => atUs <= us)
-  const changes = useMemo(() => changeHistoryOf(versions, us, sinceUs), [versions[0], versions[last], sinceUs])
+  const changes = useMemo(
+    () => changeHistoryOf(history, name, us),
+    [versions[0], versions[last], history.sinceUs, history.causes.records.length]
+  )
   return (
     <>
       <h3>History</h3>
       <ol class="plain lines history">
         {changes.map(({ atUs, revision, what, differences }) => (
-          <li key={revision}>
-            <button type="button" class="link number" onClick={() => dashboard.seekTo(atUs)}>
-              {formatDisplayTime(atUs)}
-            </button>
+          <li key={`${atUs} ${revision}`}>
+            {atUs === undefined ? (
+              <span class="soft">{beforeRecording}</span>
+            ) : (
+              <button type="button" class="link number" onClick={() => dashboard.seekTo(atUs)}>
+                {formatDisplayTime(atUs)}
+              </button>
+            )}
             <span>
-              {what !== 'changed' && what}
+              {(what !== 'changed' || differences.length === 0) && what}
               {differences.slice(0, differencesMax).map(({ path, before, after }) => (
                 <span key={path} class="difference">
                   <code>{path}</code> {before !== '' && <del>{before}</del>}{' '}

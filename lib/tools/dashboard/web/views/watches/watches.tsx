@@ -31,7 +31,9 @@ function WatchesView({ dashboard }: { readonly dashboard: DashboardState }) {
     }
   ).value
   const us = displayedUs.value
-  if (layout === undefined) return <p class="soft">No write was recorded up to {formatDisplayTime(us)}.</p>
+  const isUnrecorded = chosen.value !== undefined && pinned.value === undefined
+  const gap = isUnrecorded && <p class="soft">{unrecordedWrite}</p>
+  if (layout === undefined) return gap || <p class="soft">No write was recorded up to {formatDisplayTime(us)}.</p>
 
   const { write, committedUs } = layout.fanOut
   const { writes } = model.value
@@ -62,6 +64,7 @@ function WatchesView({ dashboard }: { readonly dashboard: DashboardState }) {
           </button>
         )}
       </div>
+      {gap}
       <h2>
         <time class="soft">{formatDisplayTime(committedUs)}</time> {writes.describe(write)}
       </h2>
@@ -71,6 +74,9 @@ function WatchesView({ dashboard }: { readonly dashboard: DashboardState }) {
     </div>
   )
 }
+
+const unrecordedWrite =
+  'The record does not have that write: it was made before the recording, or a restore has changed the object since.'
 
 function lastWriteOfSelection({ selection, history, displayedUs }: DashboardState): WriteId | undefined {
   const { what, name = '' } = selection.peek() ?? {}
