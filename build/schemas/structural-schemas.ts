@@ -11,11 +11,7 @@ import { metaModels } from './served-kinds.js'
 export function buildSchemas(models: Models, kinds: readonly KindNames[]): Record<string, Schema> {
   const schemas: Record<string, Schema> = {}
   for (const model of reachableModels(models, rootsOf(models, kinds))) schemas[model.name] = model.schema
-  // Enum values appear only in the OpenAPI documents. The server validates them with each kind's own rules, so we drop
-  // them here.
-  return JSON.parse(
-    JSON.stringify(schemas, (key, value) => (key === 'enum' && Array.isArray(value) ? undefined : value))
-  )
+  return schemas
 }
 
 /**

@@ -184,8 +184,14 @@ function nodeHealth(node: TracedObject): Health {
 }
 
 /** For any other kind, including custom resources, uses the conditions that most controllers set. */
+const healthConditions = ['Ready', 'Available', 'Synced', 'Established']
+
+/** An object for which this is false counts as healthy whatever happens, until it is deleted. */
+export const hasHealth = (object: TracedObject): boolean =>
+  Object.hasOwn(checksByKind, object.kind) || healthConditions.some(type => condition(object, type) !== undefined)
+
 function genericHealth(object: TracedObject): Health {
-  for (const type of ['Ready', 'Available', 'Synced', 'Established']) {
+  for (const type of healthConditions) {
     const found = condition(object, type)
     if (found === undefined) continue
     return found.status === 'True'

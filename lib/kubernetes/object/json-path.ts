@@ -3,7 +3,7 @@
 //
 // A missing field yields no values and is not an error.
 
-type PathStep =
+export type PathStep =
   | { readonly kind: 'field'; readonly name: string }
   | { readonly kind: 'every' | 'below' }
   | { readonly kind: 'slice'; readonly from: number | undefined; readonly to: number | undefined; readonly by: number }
@@ -14,6 +14,7 @@ type PathStep =
 type Operand = { readonly path: readonly PathStep[] } | { readonly value: unknown }
 
 export interface JsonPath {
+  readonly steps: readonly PathStep[]
   /** Returns all matching values in order. */
   find(value: unknown): readonly unknown[]
 }
@@ -23,8 +24,10 @@ const stepsMax = 64
 /** Returns undefined if the text is not a valid path. */
 export function parseJsonPath(text: string): JsonPath | undefined {
   const steps = readSteps(text.trim())
-  return steps === undefined ? undefined : { find: value => evaluate(steps, [value]) }
+  return steps === undefined ? undefined : { steps, find: value => findAtPath(steps, value) }
 }
+
+export const findAtPath = (steps: readonly PathStep[], value: unknown): readonly unknown[] => evaluate(steps, [value])
 
 const fieldPattern = /^\.((?:\\.|[^.[\\\s])+)/
 const quotedPattern = /^'((?:\\.|[^'\\])*)'$|^"((?:\\.|[^"\\])*)"$/

@@ -4,7 +4,7 @@
 // The generated schemas are parsed and compiled once per buffer, so the apiservers in one thread share them.
 
 import type { Kind } from '../../kinds/index.js'
-import { createValidators, type Schema, type Schemas, type SchemaValidator } from '../../object/index.js'
+import { createValidators, parseSchemas, type Schema, type Schemas, type SchemaValidator } from '../../object/index.js'
 import type { Catalogue, CatalogueChange } from './catalogue.js'
 
 export interface Decoder {
@@ -22,15 +22,8 @@ interface CompiledSchemas {
 // The buffer is a safe key, because bundled resources never change.
 const compiledCache = new WeakMap<Uint8Array, CompiledSchemas>()
 
-function loadGenerated(bytes: Uint8Array): CompiledSchemas {
-  let compiled = compiledCache.get(bytes)
-  if (compiled === undefined) {
-    const models = new Map(Object.entries(JSON.parse(new TextDecoder().decode(bytes)) as Record<string, Schema>))
-    compiled = compile({ get: name => models.get(name) })
-    compiledCache.set(bytes, compiled)
-  }
-  return compiled
-}
+const loadGenerated = (bytes: Uint8Array): CompiledSchemas =>
+  compiledCache.getOrInsertComputed(bytes, () => compile(parseSchemas(bytes)))
 
 const objectMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'
 
