@@ -4,6 +4,7 @@
 import type { FaultConditions } from './combined-fault-effects.js'
 import type { PlacedComponent } from './down-and-paused-actors.js'
 import type { FaultBase } from './fault.js'
+import type { FaultMiss } from './fault-misses.js'
 import type { HostAction } from './injector-backend-interface.js'
 import type { FaultOption } from './options.js'
 import type { FaultTopology, PodInfo } from './targets/topology.js'
@@ -53,7 +54,9 @@ export interface FaultKind<Name extends string = string, Options = object> {
   check?(fault: FaultBase & Options): void
   /** Returns the reason why the fault cannot take effect in this cluster, if any. */
   rejection?(resolved: ResolvedFault<Options>, topology: FaultTopology): string | undefined
-  /** Returns one sentence for each aspect of the target that the fault cannot affect in this cluster. */
+  /** Returns the parts of the target that the fault cannot affect in this cluster. */
+  misses?(resolved: ResolvedFault<Options>, topology: FaultTopology): readonly FaultMiss[]
+  /** Returns advice, and what users may expect of the fault although it would not happen in Kubernetes either. */
   warnings?(resolved: ResolvedFault<Options>, topology: FaultTopology): readonly string[]
   /** Adds the fault's effect to the conditions. Active faults are applied oldest first. */
   addConditions?(conditions: FaultConditions, resolved: ResolvedFault<Options>): void

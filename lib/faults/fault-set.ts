@@ -5,6 +5,7 @@ import { type Fault, faultKindOf } from './catalogue.js'
 import { emptyConditions, type FaultConditions } from './combined-fault-effects.js'
 import { addEffect, type PlacedComponent } from './down-and-paused-actors.js'
 import type { AffectedTargets, ResolvedFault } from './fault-kind-definition.js'
+import type { FaultMiss } from './fault-misses.js'
 import { hasNoTargets, healableUnitsOf } from './targets-left-after-healing.js'
 
 export interface ActiveFault extends ResolvedFault {
@@ -15,8 +16,9 @@ export interface ActiveFault extends ResolvedFault {
   hit: AffectedTargets
   /** True if the fault keeps components down or paused. `resume` ends such a fault, and a plain `heal` does not. */
   readonly holdsComponents: boolean
-  /** More warnings are added if traffic that bypasses the fault is discovered later. */
-  warnings?: readonly string[]
+  /** More misses are added if traffic that bypasses the fault is discovered later. */
+  misses?: readonly FaultMiss[]
+  readonly warnings?: readonly string[]
   readonly sinceMs: number
   untilMs?: number
 }

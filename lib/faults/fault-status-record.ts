@@ -2,6 +2,7 @@
 
 import type { FloodResults } from '../kubernetes/flood/index.js'
 import { type Fault, faultKindOf } from './catalogue.js'
+import type { FaultMiss } from './fault-misses.js'
 import type { OwnerRecord } from './fault-owners.js'
 import type { ActiveFault } from './fault-set.js'
 import { formatFloodResults } from './flood-results.js'
@@ -20,7 +21,9 @@ export interface FaultRecord {
   readonly text: string
   /** A description with the resolved targets: `You kill control-1/store`. */
   readonly sentence: string
-  /** Describes any aspects of the target that the fault cannot affect. Absent if there are none. */
+  /** The parts of the target that the fault cannot affect. Absent if there are none. */
+  readonly misses?: readonly FaultMiss[]
+  /** The texts of the misses, and other advice. Absent if there is none. */
   readonly warnings?: readonly string[]
   /** All times are on the host's real clock. */
   readonly sinceMs: number
@@ -46,9 +49,10 @@ export interface FaultList {
 }
 
 export function faultRecordOf(
-  { id, fault, owner, hit, warnings = [], sinceMs, untilMs }: ActiveFault,
+  { id, fault, owner, hit, misses = [], warnings: advice = [], sinceMs, untilMs }: ActiveFault,
   hits?: FaultHitCounts
 ): FaultRecord {
+  const warnings = [...misses.map(({ text }) => text), ...advice]
   const names = [affectedNames(hit), hit.sides[1]]
   const displayTargets = fault.targets.map((text, at) => formatNames(names[at] ?? []) || text)
   return {
@@ -58,6 +62,7 @@ export function faultRecordOf(
     targets: names.flat(),
     text: formatFault(fault),
     sentence: describeFault({ ...fault, targets: displayTargets }),
+    ...(misses.length > 0 && { misses }),
     ...(warnings.length > 0 && { warnings }),
     sinceMs,
     ...(untilMs !== undefined && { untilMs }),

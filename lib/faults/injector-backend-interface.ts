@@ -93,8 +93,8 @@ export interface FaultHost {
   /** Runs the generator that `steps` returns after a delay. Returns a function that cancels the timer. */
   after(delayMs: number, steps: () => FaultSteps<unknown>): () => void
   topology(query: TopologyQuery): HostResult<FaultTopology>
-  /** Returns warnings about limits of the fault that the topology does not reveal. Called after `topology`. */
-  warnings?(fault: FaultBase): HostResult<readonly string[]>
+  /** Describes the components that the fault misses, if the topology does not reveal them. Called after `topology`. */
+  misses?(fault: FaultBase): HostResult<readonly string[]>
   /**
    * Returns the reason to reject an action, if any. All actions of a fault are checked before the first is performed.
    */

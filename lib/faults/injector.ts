@@ -13,7 +13,7 @@ import { actorsIn, isTransient } from './down-and-paused-actors.js'
 import { FaultError } from './fault.js'
 import { FaultHistory, type FaultStart } from './fault-history.js'
 import { type AffectedTargets, noTargets, type ResolvedFault } from './fault-kind-definition.js'
-import { warningLine, warningsOf } from './fault-limitation-warnings.js'
+import { clusterMiss, missesOf, warningLine } from './fault-misses.js'
 import { FaultOwners, faultsChangedBy, faultsOf, limitPlan } from './fault-owners.js'
 import { type ActiveFault, FaultSet } from './fault-set.js'
 import { describeHits, type FaultList, type FaultRecord, faultRecordOf } from './fault-status-record.js'
@@ -34,7 +34,7 @@ import {
   type HostAction,
   needsRunningTarget
 } from './injector-backend-interface.js'
-import { bypassWarnings } from './kinds/link-warnings.js'
+import { bypassMisses } from './kinds/link-misses.js'
 import { formatLines, formatNames } from './message-formatting.js'
 import { readFault } from './read-fault.js'
 import { checkManagerLeads } from './targets/components.js'
@@ -42,14 +42,12 @@ import { resolveTargets, topologyQueryFor } from './targets/resolve.js'
 import type { FaultTopology } from './targets/topology.js'
 import { withoutComponents } from './targets-left-after-healing.js'
 
-export interface Injected {
+export interface Injected extends Pick<FaultRecord, 'misses' | 'warnings'> {
   /** A description of what was done, followed by a line for each warning. */
   readonly done: string
   readonly id: string
   /** The names of the affected targets. */
   readonly targets: readonly string[]
-  /** Describes any aspects of the target that the fault cannot affect. Absent if there are none. */
-  readonly warnings?: readonly string[]
   /** The files that the fault changed, up to 100 for each faulty volume. Absent if there are none. */
   readonly files?: readonly DamagedFile[]
 }
@@ -64,11 +62,11 @@ export interface FaultEvent {
 }
 
 /** The plan for a fault that has passed validation. */
-interface FaultPlan extends Pick<ActiveFault, 'hit' | 'holdsComponents' | 'warnings'>, FaultStart {}
+interface FaultPlan extends Pick<ActiveFault, 'hit' | 'holdsComponents' | 'misses' | 'warnings'>, FaultStart {}
 
 export const activeFaultsMax = 1_000
 const endedMax = 100
-const warningsMax = 20
+const missesMax = 20
 
 export class Injector {
   readonly #host: FaultHost
@@ -192,17 +190,13 @@ export class Injector {
     )
   }
 
-  /**
-   * Adds warnings to the active link faults that this traffic bypasses. `actions` limits this to certain kinds of
-   * fault.
-   */
-  warnOfBypasses(found: Pick<FaultTopology, 'bypasses'>, actions?: readonly string[]): void {
+  /** Adds misses to the active link faults that this traffic bypasses, or only to those with these `actions`. */
+  addBypasses(found: Pick<FaultTopology, 'bypasses'>, actions?: readonly string[]): void {
     for (const active of this.#faults.all) {
       if (faultKindOf(active.fault).targetType !== 'link' || actions?.includes(active.fault.action) === false) continue
-      active.warnings = [...new Set([...(active.warnings ?? []), ...bypassWarnings(active.hit, found)])].slice(
-        0,
-        warningsMax
-      )
+      const known = active.misses ?? []
+      const added = bypassMisses(active.hit, found).filter(({ text }) => known.every(miss => miss.text !== text))
+      active.misses = [...known, ...added].slice(0, missesMax)
     }
   }
 
@@ -236,15 +230,16 @@ export class Injector {
     const staysActive = kind.staysActive?.(resolved) ?? true
     const names = staysActive ? kind.heldComponents?.(resolved, topology) : undefined
     const hit = { ...resolved.hit, held: actorsIn(names ?? [], topology.parts) }
+    const missesOfHost = yield* awaitResult(this.#host.misses?.(fault) ?? [])
+    const misses = [...missesOf(kind, resolved, topology), ...missesOfHost.map(clusterMiss)]
     const warnings = [
-      ...warningsOf(kind, resolved, topology),
-      ...latePauseWarnings(hit, this.#host.nowMs() + (fault.forMs ?? Number.POSITIVE_INFINITY), this.#faults.all),
-      ...(yield* awaitResult(this.#host.warnings?.(fault) ?? []))
+      ...(kind.warnings?.(resolved, topology) ?? []),
+      ...latePauseWarnings(hit, this.#host.nowMs() + (fault.forMs ?? Number.POSITIVE_INFINITY), this.#faults.all)
     ]
     const killedNames = staysActive ? [] : hit.parts.filter(part => part.kind !== 'machine').map(({ name }) => name)
     const killed = actorsIn(killedNames, topology.parts).map(({ address }) => address)
     const start = { actions, staysActive, killed, components: topology.parts }
-    return { hit, holdsComponents: names !== undefined, warnings, ...start }
+    return { hit, holdsComponents: names !== undefined, misses, warnings, ...start }
   }
 
   *#validateActions(actions: readonly HostAction[]): FaultSteps<void> {
@@ -455,10 +450,10 @@ export class Injector {
   }
 }
 
-const toInjectionResult = ({ id, targets, warnings }: FaultRecord, done: string): Injected =>
+const toInjectionResult = ({ id, targets, misses, warnings }: FaultRecord, done: string): Injected =>
   warnings === undefined
     ? { done, id, targets }
-    : { done: [done, ...warnings.map(warningLine)].join('\n'), id, targets, warnings }
+    : { done: [done, ...warnings.map(warningLine)].join('\n'), id, targets, warnings, ...(misses && { misses }) }
 
 function hitCountSuffix(record: FaultRecord | undefined): string {
   const text = record && describeHits(record)

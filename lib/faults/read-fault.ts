@@ -67,7 +67,10 @@ function readTargets(kind: FaultKind, targets: unknown): readonly string[] {
     if (index >= targets.length && !isRequired) break
     const path = index < targets.length ? ['targets', index] : ['targets']
     if (choices?.some(choice => choice === text) === false)
-      throw new FaultError(`${name} ${targets[0]} needs one of: ${choices.join(', ')}`, path)
+      throw new FaultError(
+        `${name} needs one of ${choices.join(', ')} after its target, as in targets: [${targets[0]}, ${choices[0]}]`,
+        path
+      )
     if (typeof text !== 'string') throw new FaultError(`${name} needs a target: name ${help}`, path)
     const isPod = withTargetPath(index, () => parseTarget(text)).of === 'pods'
     if (isPod && !targetType.includes('pod') && targetType !== 'link' && !(endsFaults === true && targets.length === 1))

@@ -4,7 +4,7 @@ import type { ApiRule } from '../../kubernetes/apiserver/index.js'
 import { type KindNames, kabukiGroup, names } from '../../kubernetes/names/index.js'
 import { type FaultBase, FaultError } from '../fault.js'
 import type { FaultKind } from '../fault-kind-definition.js'
-import { runtimeWarnings } from '../fault-limitation-warnings.js'
+import { runtimeMisses } from '../fault-misses.js'
 import { formatNames, formatUntil } from '../message-formatting.js'
 import { camelCase, type FaultOption, formatExactDuration, formatPercent } from '../options.js'
 
@@ -158,12 +158,13 @@ export const api: FaultKind<'api', ApiFaultOptions> = {
       `${nonClient.name} is not an API client: name a machine, a controller, a scheduler or a kubelet, or use --user`
     )
   },
-  warnings: ({ hit }, topology) =>
+  misses: ({ hit }, topology) =>
     topology.parts.some(({ role }) => role === 'kube-proxy')
       ? []
-      : runtimeWarnings(
+      : runtimeMisses(
           hit,
           topology,
+          'calls',
           ['simulated'],
           containers => `nodes with ${containers} have no kube-proxy for the rule to hit`
         ),

@@ -6,7 +6,7 @@ import { FaultError } from '../fault.js'
 import type { FaultKind } from '../fault-kind-definition.js'
 import { formatNames, formatUntil } from '../message-formatting.js'
 import { clockRateMax, clockRateMin } from './clock-limits.js'
-import { clockWarnings } from './clock-warnings.js'
+import { clockMisses } from './clock-misses.js'
 
 export const drift: FaultKind<'drift', { readonly rate: number }> = {
   name: 'drift',
@@ -26,7 +26,7 @@ export const drift: FaultKind<'drift', { readonly rate: number }> = {
     if (rate === 1) throw new FaultError('a rate of 1 changes nothing: `kabuki chaos heal` resets a clock', ['rate'])
   },
   random: { options: [0.2, 0.5, 2, 5].map(rate => ({ rate })) },
-  warnings: clockWarnings,
+  misses: clockMisses,
   addConditions({ clocks }, { fault: { rate }, hit }) {
     for (const machine of hit.machines)
       setOwn(clocks, machine, {

@@ -5,7 +5,7 @@ import { formatDuration, getOwn, setOwn } from '../../runtime/std/index.js'
 import type { FaultKind } from '../fault-kind-definition.js'
 import { formatNames, formatUntil } from '../message-formatting.js'
 import { clockOffsetMsMax } from './clock-limits.js'
-import { clockWarnings } from './clock-warnings.js'
+import { clockMisses } from './clock-misses.js'
 
 export const jump: FaultKind<'jump', { readonly byMs: number }> = {
   name: 'jump',
@@ -15,7 +15,7 @@ export const jump: FaultKind<'jump', { readonly byMs: number }> = {
     byMs: { type: 'duration', flag: 'by', help: 'how far to jump', min: 1, max: clockOffsetMsMax, isRequired: true }
   },
   random: { options: [500, 5_000, 20_000].map(byMs => ({ byMs })) },
-  warnings: clockWarnings,
+  misses: clockMisses,
   addConditions({ clocks }, { id, fault, hit }) {
     for (const machine of hit.machines)
       setOwn(clocks, machine, {

@@ -6,7 +6,7 @@ import { FaultError } from '../fault.js'
 import type { FaultKind } from '../fault-kind-definition.js'
 import { formatNames, formatUntil } from '../message-formatting.js'
 import { clockOffsetMsMax } from './clock-limits.js'
-import { clockWarnings } from './clock-warnings.js'
+import { clockMisses } from './clock-misses.js'
 
 const formatOffset = (byMs: number): string => `${formatDuration(Math.abs(byMs))} ${byMs < 0 ? 'behind' : 'ahead'}`
 
@@ -28,7 +28,7 @@ export const skew: FaultKind<'skew', { readonly byMs: number }> = {
     if (byMs === 0) throw new FaultError('a skew of 0 changes nothing: `kabuki chaos heal` resets a clock', ['by'])
   },
   random: { options: [-300_000, -5_000, 5_000, 300_000].map(byMs => ({ byMs })) },
-  warnings: clockWarnings,
+  misses: clockMisses,
   addConditions({ clocks }, { fault, hit }) {
     for (const machine of hit.machines)
       setOwn(clocks, machine, {

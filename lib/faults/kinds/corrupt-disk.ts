@@ -13,7 +13,7 @@ import { FaultError } from '../fault.js'
 import type { FaultKind, ResolvedFault } from '../fault-kind-definition.js'
 import type { HostAction } from '../injector-backend-interface.js'
 import type { ComponentInfo, FaultTopology } from '../targets/topology.js'
-import { describeDisks, diskOrVolumeRejection, missingVolumeWarnings, storeMembersOf } from './disk-faults.js'
+import { describeDisks, diskOrVolumeRejection, storeMembersOf, volumeMisses } from './disk-faults.js'
 
 export interface CorruptOptions {
   readonly acceptLoss?: boolean
@@ -54,7 +54,7 @@ export const corruptDisk: FaultKind<'corrupt-disk', CorruptOptions> = {
       (risksStore ? dataLossRejection(resolved, topology) : undefined)
     )
   },
-  warnings: missingVolumeWarnings,
+  misses: volumeMisses,
   staysActive: ({ fault }) => fault.forMs !== undefined,
   heldComponents: ({ hit }) => hit.machines.map(machine => `${machine}/store`),
   addConditions: ({ parts }, { hit }) => addEffect(parts, hit.held, 'isDown'),

@@ -7,7 +7,7 @@ import {
   addPodConditions,
   type ContainerFilter,
   container,
-  containerWarnings,
+  containerMisses,
   describePodTargets,
   podsRejection
 } from './pod-faults.js'
@@ -28,7 +28,7 @@ export const crash: FaultKind<'crash', ContainerFilter & { readonly exitCode: nu
     }
   },
   rejection: podsRejection,
-  warnings: containerWarnings,
+  misses: containerMisses,
   addConditions: (conditions, resolved) =>
     addPodConditions(conditions, resolved, { effect: 'crash', exitCode: resolved.fault.exitCode }),
   resultMessage: resolved =>

@@ -3,8 +3,8 @@
 import type { FaultKind } from '../fault-kind-definition.js'
 import { addLinkConditions } from '../link-fault-effects.js'
 import { formatLinkEnds, formatSides, formatUntil } from '../message-formatting.js'
+import { linkMisses } from './link-misses.js'
 import { oneWay } from './link-options.js'
-import { linkWarnings } from './link-warnings.js'
 
 export const cut: FaultKind<'cut', { readonly oneWay?: boolean }> = {
   name: 'cut',
@@ -12,7 +12,7 @@ export const cut: FaultKind<'cut', { readonly oneWay?: boolean }> = {
   targetType: 'link',
   supportsExternalNodes: true,
   options: { oneWay },
-  warnings: linkWarnings,
+  misses: linkMisses,
   addConditions: (conditions, { hit }) => addLinkConditions(conditions, hit, { cut: true }),
   resultMessage({ id, fault, hit }) {
     const [first, other] = formatSides(hit)

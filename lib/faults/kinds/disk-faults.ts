@@ -5,7 +5,7 @@ import { type DiskCondition, machineOf } from '../../runtime/actor/index.js'
 import { getOwn, setOwn } from '../../runtime/std/index.js'
 import { combineProbabilities, type FaultConditions } from '../combined-fault-effects.js'
 import type { ResolvedFault } from '../fault-kind-definition.js'
-import { podWarnings } from '../fault-limitation-warnings.js'
+import { type FaultMiss, podMisses } from '../fault-misses.js'
 import { formatNames } from '../message-formatting.js'
 import { type LabelledPod, podKeyOf, selectionMatcher } from '../targets/pods.js'
 import type { ComponentInfo, FaultTopology, PodInfo } from '../targets/topology.js'
@@ -49,8 +49,8 @@ export function diskOrVolumeRejection(resolved: ResolvedFault, topology: FaultTo
     : `${rejection}; or name ${formatPodTarget(pod.namespace, pod.name)}`
 }
 
-export const missingVolumeWarnings = (resolved: ResolvedFault, topology: FaultTopology): string[] =>
-  podWarnings(podsWithoutFaultyVolume(resolved, topology), 'have mounted no faulty volume')
+export const volumeMisses = (resolved: ResolvedFault, topology: FaultTopology): FaultMiss[] =>
+  podMisses(podsWithoutFaultyVolume(resolved, topology), 'have mounted no faulty volume')
 
 const combineConditions = (earlier: DiskCondition, { delayMs, failShare, isFull }: DiskCondition): DiskCondition => ({
   ...earlier,

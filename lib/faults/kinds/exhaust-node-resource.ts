@@ -3,7 +3,7 @@
 import type { StarvedResource } from '../../kubernetes/kubelet/index.js'
 import { getOwn, setOwn } from '../../runtime/std/index.js'
 import type { FaultKind } from '../fault-kind-definition.js'
-import { runtimeWarnings } from '../fault-limitation-warnings.js'
+import { runtimeMisses } from '../fault-misses.js'
 import { formatLines, formatUntil } from '../message-formatting.js'
 
 export const exhaust: FaultKind<'exhaust'> = {
@@ -12,10 +12,11 @@ export const exhaust: FaultKind<'exhaust'> = {
   targetType: 'node',
   extraArgument: { name: 'resource', choices: ['memory', 'disk', 'pids'] satisfies StarvedResource[] },
   options: {},
-  warnings: ({ fault, hit }, topology) =>
-    runtimeWarnings(
+  misses: ({ fault, hit }, topology) =>
+    runtimeMisses(
       hit,
       topology,
+      'programs',
       ['runc', 'program', 'module', 'stand-in'],
       containers => `only the kubelet sees the shortage: ${containers} do not run out of ${fault.targets[1]}`
     ),

@@ -2,7 +2,7 @@
 // apply.
 
 import type { FaultKind } from '../fault-kind-definition.js'
-import { podWarnings } from '../fault-limitation-warnings.js'
+import { podMisses } from '../fault-misses.js'
 import { formatUntil } from '../message-formatting.js'
 import type { ContainerInfo } from '../targets/topology.js'
 import {
@@ -42,14 +42,14 @@ export const failProbe: FaultKind<'fail-probe', ContainerFilter & { readonly pro
   },
   addConditions: (conditions, resolved) =>
     addPodConditions(conditions, resolved, { effect: 'probe', probe: resolved.fault.probe }),
-  warnings({ fault, hit }) {
+  misses({ fault, hit }) {
     const unaffected = hit.pods.filter(
       pod => !selectedContainers(pod, fault).some(({ probes }) => probes.includes(fault.probe))
     )
-    const startupWarnings =
-      fault.probe === 'startup' ? ['containers that have started keep running: kill the pod to restart them'] : []
-    return [...podWarnings(unaffected, `have no ${fault.probe} probe`), ...startupWarnings]
+    return podMisses(unaffected, `have no ${fault.probe} probe`)
   },
+  warnings: ({ fault }) =>
+    fault.probe === 'startup' ? ['containers that have started keep running: kill the pod to restart them'] : [],
   resultMessage: resolved =>
     `${describePodTargets(resolved)} fails its ${resolved.fault.probe} probe ${formatUntil(resolved)}`,
   sentence: ({ targets: [target], probe }) => `You make ${target} fail its ${probe} probe`

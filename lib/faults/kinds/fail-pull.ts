@@ -7,7 +7,7 @@ import {
   addPodConditions,
   type ContainerFilter,
   container,
-  containerWarnings,
+  containerMisses,
   describePodTargets,
   podsRejection,
   selectedContainers
@@ -20,14 +20,12 @@ export const failPull: FaultKind<'fail-pull', ContainerFilter> = {
   options: { container },
   rejection: podsRejection,
   addConditions: (conditions, resolved) => addPodConditions(conditions, resolved, { effect: 'pull' }),
+  misses: containerMisses,
   warnings(resolved) {
     const isAnyRunning = resolved.hit.pods.some(pod =>
       selectedContainers(pod, resolved.fault).some(({ isRunning }) => isRunning)
     )
-    return [
-      ...containerWarnings(resolved),
-      ...(isAnyRunning ? ['running containers are not affected: roll out or kill the pod to force a pull'] : [])
-    ]
+    return isAnyRunning ? ['running containers are not affected: roll out or kill the pod to force a pull'] : []
   },
   resultMessage: resolved =>
     `${describePodTargets(resolved)} fails to pull ${formatUntil(resolved)}${resolved.hit.pods.length === 0 ? '\nthere is no such pod yet' : ''}`,

@@ -3,7 +3,7 @@
 
 import type { FaultKind } from '../fault-kind-definition.js'
 import { formatUntil } from '../message-formatting.js'
-import { addDiskConditions, describeDisks, diskOrVolumeRejection, missingVolumeWarnings } from './disk-faults.js'
+import { addDiskConditions, describeDisks, diskOrVolumeRejection, volumeMisses } from './disk-faults.js'
 
 export const fillDisk: FaultKind<'fill-disk'> = {
   name: 'fill-disk',
@@ -12,7 +12,7 @@ export const fillDisk: FaultKind<'fill-disk'> = {
   options: {},
   random: { role: 'store' },
   rejection: diskOrVolumeRejection,
-  warnings: missingVolumeWarnings,
+  misses: volumeMisses,
   addConditions: (conditions, resolved) => addDiskConditions(conditions, resolved, { isFull: true }),
   resultMessage: resolved => `filled ${describeDisks(resolved)} ${formatUntil(resolved)}`,
   sentence: ({ targets: [target] }) => `You fill the disk of ${target}`

@@ -6,7 +6,7 @@ import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import { actorsIn, addEffect } from '../down-and-paused-actors.js'
 import type { FaultKind, ResolvedFault } from '../fault-kind-definition.js'
-import { podWarnings, realContainerWarnings, runtimeWarnings } from '../fault-limitation-warnings.js'
+import { type FaultMiss, podMisses, realContainerMisses, runtimeMisses } from '../fault-misses.js'
 import type { HostAction } from '../injector-backend-interface.js'
 import { formatLines } from '../message-formatting.js'
 import type { FaultTopology } from '../targets/topology.js'
@@ -14,12 +14,13 @@ import {
   addPodConditions,
   type ContainerFilter,
   container,
+  containerMisses,
   containerOptionRejection,
-  containerWarnings,
   describePodTargets,
   notRunningRejection,
   podsRejection,
-  runningPodsOf
+  runningPodsOf,
+  selectedContainers
 } from './pod-faults.js'
 
 export interface KillOptions extends ContainerFilter {
@@ -44,20 +45,22 @@ export const kill: FaultKind<'kill', KillOptions> = {
     if (resolved.hit.pods.length > 0) return podsRejection(resolved) ?? podKillRejection(resolved, topology)
     return containerOptionRejection(resolved)
   },
+  misses(resolved, topology) {
+    const { fault, hit } = resolved
+    if (hit.parts.length === 0) return containerMisses(resolved)
+    return [...realContainerMisses(hit, topology), ...(fault.power === true ? volumeMisses(resolved, topology) : [])]
+  },
   warnings(resolved, topology) {
     const { fault, hit } = resolved
-    if (hit.parts.length > 0)
-      return [
-        ...realContainerWarnings(hit, topology),
-        ...(fault.power === true ? volumeWarnings(resolved, topology) : [])
-      ]
-    if (isRepeatedPodKill(resolved)) return containerWarnings(resolved)
+    if (hit.parts.length > 0) return fault.power === true ? volumeWarnings(resolved, topology) : []
+    if (isRepeatedPodKill(resolved)) return []
+    // A container that does not run has nothing to be killed, in Kubernetes too.
     const running = new Set(runningPodsOf(resolved))
-    const unaffected = hit.pods.filter(pod => !running.has(pod) && pod.hasEnded !== true)
-    return podWarnings(
-      unaffected,
-      fault.container === undefined ? 'are not running' : `do not run the container ${fault.container}`
+    const idle = hit.pods.filter(
+      pod => !running.has(pod) && pod.hasEnded !== true && selectedContainers(pod, fault).length > 0
     )
+    const reason = fault.container === undefined ? 'are not running' : `do not run the container ${fault.container}`
+    return podMisses(idle, reason).map(({ text }) => text)
   },
   needsRunningComponent: ({ stayDown, forMs }) => stayDown !== true && forMs === undefined,
   staysActive: resolved =>
@@ -106,23 +109,28 @@ export function downtimeMsOf({
   return stayDown === true ? undefined : (forMs ?? (power === true ? bootMs : undefined))
 }
 
-function volumeWarnings({ hit }: ResolvedFault, topology: FaultTopology): string[] {
+/** Returns the machines whose volumes lose power, and their faulty volumes. */
+function unpoweredVolumesOf({ hit }: ResolvedFault, topology: FaultTopology) {
   const names = hit.parts.map(({ name }) => name)
   const runtimes = actorsIn(names, topology.parts).filter(({ address }) => /\/(shim|runc)$/.test(address))
   const machines = [...names, ...runtimes.map(({ address }) => machineOf(address))]
-  const faulty = (topology.faultyVolumes ?? []).filter(({ machine }) => machines.includes(machine))
-  const syncWarnings = faulty.every(({ detectsSync }) => detectsSync)
-    ? []
-    : ['without perl, kabuki misses sync and syncfs calls and loses their data: install perl']
-  if (faulty.length > 0) return ['only claims of the StorageClass faulty lose data', ...syncWarnings]
-  const warnings = runtimeWarnings(
-    { ...hit, machines },
-    topology,
-    ['runc', 'program', 'stand-in'],
-    containers => `the volumes of ${containers} lose no unsynced data`
-  )
-  const hasFaultyClass = warnings.length > 0 && topology.runtimes?.includes('runc') === true
-  return hasFaultyClass ? [...warnings, 'to test that loss, use claims of the StorageClass faulty'] : warnings
+  return { machines, faulty: (topology.faultyVolumes ?? []).filter(({ machine }) => machines.includes(machine)) }
+}
+
+function volumeMisses(resolved: ResolvedFault, topology: FaultTopology): FaultMiss[] {
+  const { machines, faulty } = unpoweredVolumesOf(resolved, topology)
+  const aspect = 'unsynced data'
+  if (faulty.length > 0) return [{ text: 'only claims of the StorageClass faulty lose data', aspect, places: machines }]
+  const describe = (containers: string): string => `the volumes of ${containers} lose no unsynced data`
+  return runtimeMisses({ ...resolved.hit, machines }, topology, aspect, ['runc', 'program', 'stand-in'], describe)
+}
+
+function volumeWarnings(resolved: ResolvedFault, topology: FaultTopology): string[] {
+  const { faulty } = unpoweredVolumesOf(resolved, topology)
+  if (faulty.some(({ detectsSync }) => !detectsSync))
+    return ['without perl, kabuki misses sync and syncfs calls and loses their data: install perl']
+  const couldBeFaulty = topology.runtimes?.includes('runc') === true && volumeMisses(resolved, topology).length > 0
+  return faulty.length === 0 && couldBeFaulty ? ['to test that loss, use claims of the StorageClass faulty'] : []
 }
 
 function isRepeatedPodKill({ fault, hit }: ResolvedFault<KillOptions>): boolean {

@@ -5,7 +5,7 @@ import type { FaultKind } from '../fault-kind-definition.js'
 import { addLinkConditions } from '../link-fault-effects.js'
 import { formatSides, formatUntil } from '../message-formatting.js'
 import { type FaultOption, formatPercent } from '../options.js'
-import { datagramWarnings, firstPacketWarnings, linkWarnings, nodePortWarnings } from './link-warnings.js'
+import { datagramMisses, datagramWarnings, firstPacketWarnings, linkMisses, nodePortMisses } from './link-misses.js'
 
 export interface OneWayOptions {
   readonly oneWay?: boolean
@@ -39,13 +39,13 @@ export function probabilisticLinkFault(
       oneWay
     },
     random: { options: [0.05, 0.2, 0.6].map(share => ({ share })) },
-    warnings: (resolved, topology) => [
-      ...linkWarnings(resolved, topology),
-      ...(field === 'loss'
-        ? []
-        : [...datagramWarnings(resolved, topology), ...firstPacketWarnings(resolved, topology)]),
-      ...(field === 'loss' && resolved.fault.share < 1 ? nodePortWarnings(resolved, topology) : [])
+    misses: (resolved, topology) => [
+      ...linkMisses(resolved, topology),
+      ...(field === 'loss' ? [] : datagramMisses(resolved, topology)),
+      ...(field === 'loss' && resolved.fault.share < 1 ? nodePortMisses(resolved, topology) : [])
     ],
+    warnings: (resolved, topology) =>
+      field === 'loss' ? [] : [...datagramWarnings(resolved, topology), ...firstPacketWarnings(resolved, topology)],
     addConditions: (conditions, { fault, hit }) => addLinkConditions(conditions, hit, { [field]: fault.share }),
     resultMessage: resolved =>
       `${describeMessages(resolved.fault, formatSides(resolved.hit))} are ${participle} ${formatUntil(resolved)}`,

@@ -4,8 +4,8 @@
 import type { FaultKind } from '../fault-kind-definition.js'
 import { addLinkConditions, isPodLink } from '../link-fault-effects.js'
 import { formatSides, formatUntil } from '../message-formatting.js'
+import { linkMisses } from './link-misses.js'
 import { type OneWayOptions, oneWay } from './link-options.js'
-import { linkWarnings } from './link-warnings.js'
 
 export const partition: FaultKind<'partition', OneWayOptions> = {
   name: 'partition',
@@ -13,7 +13,7 @@ export const partition: FaultKind<'partition', OneWayOptions> = {
   targetType: 'link',
   supportsExternalNodes: true,
   options: { oneWay },
-  warnings: linkWarnings,
+  misses: linkMisses,
   addConditions(conditions, { hit }) {
     addLinkConditions(conditions, hit, { cut: true, silent: true })
     if (hit.sides[1].length > 0 || isPodLink(hit)) return

@@ -4,7 +4,7 @@
 import { formatDuration } from '../../runtime/std/index.js'
 import { addEffect } from '../down-and-paused-actors.js'
 import type { FaultKind } from '../fault-kind-definition.js'
-import { realContainerWarnings, runtimeWarnings } from '../fault-limitation-warnings.js'
+import { realContainerMisses, runtimeMisses } from '../fault-misses.js'
 import type { HostAction } from '../injector-backend-interface.js'
 import { formatLines } from '../message-formatting.js'
 import type { PodInfo } from '../targets/topology.js'
@@ -12,8 +12,8 @@ import {
   addPodConditions,
   type ContainerFilter,
   container,
+  containerMisses,
   containerOptionRejection,
-  containerWarnings,
   describePodTargets,
   notRunningRejection,
   podsRejection,
@@ -39,12 +39,13 @@ export const pause: FaultKind<'pause', ContainerFilter> = {
       : (podsRejection(resolved) ??
         notRunningRejection(resolved, topology) ??
         unpausableRejection(resolved.hit.pods, resolved.fault.container)),
-  warnings: (resolved, topology) => [
-    ...containerWarnings(resolved),
-    ...realContainerWarnings(resolved.hit, topology),
-    ...runtimeWarnings(
+  misses: (resolved, topology) => [
+    ...containerMisses(resolved),
+    ...realContainerMisses(resolved.hit, topology),
+    ...runtimeMisses(
       { ...resolved.hit, pods: [], selections: [] },
       topology,
+      'pods',
       topology.unpausable ?? [],
       containers => `${containers} keep running, because ${noPauseReason}`
     )

@@ -3,7 +3,7 @@
 import type { PodEffect, PodSelection } from '../../kubernetes/kubelet/index.js'
 import type { FaultConditions } from '../combined-fault-effects.js'
 import type { AffectedTargets, ResolvedFault } from '../fault-kind-definition.js'
-import { podWarnings } from '../fault-limitation-warnings.js'
+import { type FaultMiss, podMisses } from '../fault-misses.js'
 import { formatNames } from '../message-formatting.js'
 import type { FaultOption } from '../options.js'
 import type { ContainerInfo, FaultTopology, PodInfo } from '../targets/topology.js'
@@ -45,9 +45,9 @@ export function podsRejection({ fault, hit }: ResolvedFault<ContainerFilter>): s
   return `${subject} has no container ${JSON.stringify(fault.container)}: it has ${formatNames([...names])}`
 }
 
-export function containerWarnings({ fault, hit }: ResolvedFault<ContainerFilter>): string[] {
+export function containerMisses({ fault, hit }: ResolvedFault<ContainerFilter>): FaultMiss[] {
   const unaffected = hit.pods.filter(pod => selectedContainers(pod, fault).length === 0)
-  return podWarnings(unaffected, `have no container ${fault.container}`)
+  return podMisses(unaffected, `have no container ${fault.container}`)
 }
 
 /** Rejects `--container` on a fault whose target is not a pod. */

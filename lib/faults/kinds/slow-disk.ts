@@ -4,13 +4,7 @@
 import { formatDuration } from '../../runtime/std/index.js'
 import type { FaultKind } from '../fault-kind-definition.js'
 import { formatUntil } from '../message-formatting.js'
-import {
-  addDiskConditions,
-  delayMsMax,
-  describeDisks,
-  diskOrVolumeRejection,
-  missingVolumeWarnings
-} from './disk-faults.js'
+import { addDiskConditions, delayMsMax, describeDisks, diskOrVolumeRejection, volumeMisses } from './disk-faults.js'
 
 export const slowDisk: FaultKind<'slow-disk', { readonly delayMs: number }> = {
   name: 'slow-disk',
@@ -28,7 +22,7 @@ export const slowDisk: FaultKind<'slow-disk', { readonly delayMs: number }> = {
   },
   random: { role: 'store', options: [20, 100, 600].map(delayMs => ({ delayMs })) },
   rejection: diskOrVolumeRejection,
-  warnings: missingVolumeWarnings,
+  misses: volumeMisses,
   addConditions: (conditions, resolved) => addDiskConditions(conditions, resolved, { delayMs: resolved.fault.delayMs }),
   resultMessage: resolved =>
     `slowed ${describeDisks(resolved)} by ${formatDuration(resolved.fault.delayMs)} ${formatUntil(resolved)}`,

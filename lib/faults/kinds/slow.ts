@@ -5,8 +5,8 @@ import type { FaultKind } from '../fault-kind-definition.js'
 import { addLinkConditions } from '../link-fault-effects.js'
 import { formatLinkEnds, formatSides, formatUntil } from '../message-formatting.js'
 import { durationMsMax } from '../options.js'
+import { firstPacketWarnings, linkMisses, nodePortMisses } from './link-misses.js'
 import { type OneWayOptions, oneWay } from './link-options.js'
-import { firstPacketWarnings, linkWarnings, nodePortWarnings } from './link-warnings.js'
 
 export const slow: FaultKind<'slow', { readonly delayMs: number; readonly jitterMs?: number } & OneWayOptions> = {
   name: 'slow',
@@ -39,8 +39,8 @@ export const slow: FaultKind<'slow', { readonly delayMs: number; readonly jitter
       { delayMs: 200, jitterMs: 400 }
     ]
   },
-  warnings: (resolved, topology) =>
-    [linkWarnings, firstPacketWarnings, nodePortWarnings].flatMap(warn => warn(resolved, topology)),
+  misses: (resolved, topology) => [...linkMisses(resolved, topology), ...nodePortMisses(resolved, topology)],
+  warnings: firstPacketWarnings,
   addConditions(conditions, { fault: { delayMs, jitterMs }, hit }) {
     addLinkConditions(conditions, hit, { delayMs, ...(jitterMs !== undefined && { jitterMs }) })
   },

@@ -171,6 +171,7 @@ export class SimulatedCluster {
                 text: outcome.done,
                 id: outcome.id,
                 targets: outcome.targets,
+                ...(outcome.misses && { misses: outcome.misses }),
                 ...(outcome.warnings && { warnings: outcome.warnings })
               }
       })

@@ -6,7 +6,7 @@ import { FaultError } from '../fault.js'
 import type { PodSelection } from '../fault-kind-definition.js'
 import { externalPodError } from './external-nodes.js'
 import { formatSuggestions } from './name-suggestions.js'
-import { isGlob, type PodTerm, parseTarget } from './syntax.js'
+import { isGlob, isLabelTarget, type PodTerm, parseTarget } from './syntax.js'
 import type { FaultTopology, PodInfo } from './topology.js'
 
 export interface ResolvedPods {
@@ -60,6 +60,13 @@ export function selectionMatcher(names: readonly string[]): (pod: LabelledPod) =
     selections.flatMap(({ key, target }) =>
       target.of === 'pods' && target.pods.some(term => matchesPodTerm(term, pod)) ? [key] : []
     )
+}
+
+/** Returns a test of whether a pod is on one of the nodes in `places`, or matches one of its pod selection keys. */
+export function podPlaceMatcher(places: readonly string[]): (pod: LabelledPod & Pick<PodInfo, 'node'>) => boolean {
+  const names = new Set(places)
+  const matches = selectionMatcher(places.filter(isLabelTarget))
+  return pod => names.has(pod.node) || names.has(podKeyOf(pod)) || matches(pod).length > 0
 }
 
 function unknownPodError(term: PodTerm, pods: readonly PodInfo[]): FaultError {

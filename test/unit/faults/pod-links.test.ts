@@ -66,8 +66,8 @@ t.test('a link fault is rejected or gives a warning for traffic that it cannot a
 
 t.test('an active link fault gains a warning when traffic is found to bypass it', async t => {
   const { injector } = hostAfter('cut worker-1; slow worker-1; cut worker-2 worker-3')
-  injector.warnOfBypasses({ bypasses: [{ node: 'worker-1', traffic: 'datagrams' }] })
-  injector.warnOfBypasses({ bypasses: [{ node: 'worker-1', traffic: 'connections' }] }, ['slow'])
+  injector.addBypasses({ bypasses: [{ node: 'worker-1', traffic: 'datagrams' }] })
+  injector.addBypasses({ bypasses: [{ node: 'worker-1', traffic: 'connections' }] }, ['slow'])
   t.strictSame(
     injector.activeFaults.map(({ warnings = [] }) => warnings.length),
     [1, 2, 0]

@@ -46,8 +46,8 @@ const cases: [string, object, object, ...string[]][] = [
     'slow warns about what the kernel skips',
     { action: 'slow', targets: ['worker-1'] },
     { runtimes: ['runc'] },
-    firstPacket,
-    twoHops
+    twoHops,
+    firstPacket
   ],
   ['a pod has no NodePort', { action: 'reorder', ...web }, { runtimes: ['runc'] }, firstPacket],
   [

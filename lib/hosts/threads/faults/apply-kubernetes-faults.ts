@@ -67,10 +67,10 @@ export class ClusterFaultHost extends ThreadsHost {
   }
 
   /**
-   * Warns if a fault affects HTTPS clients in a cluster with several members, because it does not apply to the API
-   * servers of other kabuki processes.
+   * In a cluster with several members, a fault on HTTPS clients does not apply to the API servers of other kabuki
+   * processes.
    */
-  async warnings(fault: FaultBase): Promise<readonly string[]> {
+  async misses(fault: FaultBase): Promise<readonly string[]> {
     const { topology, membership } = this.#cluster
     const isExternal = (name: string): boolean =>
       this.#discovery.externalNodes.has(name) && !topology.machines.some(machine => machine.name === name)

@@ -67,7 +67,7 @@ export function bypassesOf({ runtime }: ClusterActors): Pick<FaultTopology, 'byp
 
 export function watchBypasses({ runtime }: ClusterActors, injector: Injector): void {
   runtime.onBypass = source => {
-    if (typeof source === 'string') injector.warnOfBypasses({ bypasses: [nodeBypass(source)] })
-    else injector.warnOfBypasses({ bypasses: [podBypass(runtime, source)] }, source.actions)
+    if (typeof source === 'string') injector.addBypasses({ bypasses: [nodeBypass(source)] })
+    else injector.addBypasses({ bypasses: [podBypass(runtime, source)] }, source.actions)
   }
 }

@@ -5,7 +5,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Fault, FaultList, FaultRecord, FaultTopology, Injected } from '../../../faults/index.js'
+import type { Fault, FaultList, FaultMiss, FaultRecord, FaultTopology, Injected } from '../../../faults/index.js'
 import type { LiveFault } from './fault-plan.js'
 import { type TargetCluster, withRetries } from './target-cluster.js'
 
@@ -21,11 +21,19 @@ export type FaultListener = (text: string, targets: readonly string[]) => (wasRe
  */
 const stepWaitMsMax = 1_000
 
+/** A stand-in has no program of its own to spare. */
+const sparesTarget = ({ aspect, runtimes }: FaultMiss): boolean =>
+  aspect === 'programs'
+    ? runtimes?.some(runtime => runtime !== 'stand-in') === true
+    : ['cluster', 'pods'].includes(aspect)
+
 export class LiveFaultInjector {
   /** The planned faults whose start time has been reached. */
   readonly attempted: LiveFault[] = []
   /** The attempted faults that were rejected, as when their target was not running, or that matched no request. */
   readonly ineffective: LiveFault[] = []
+  /** The attempted faults that spared components, pods or their programs. */
+  readonly partial: LiveFault[] = []
   /** The distinct warnings that the cluster returned for the injected faults. */
   readonly warnings = new Set<string>()
   readonly #target: TargetCluster
@@ -106,7 +114,7 @@ export class LiveFaultInjector {
         planned.pod === undefined ? text : `${text} (${fault?.targets[0]})`,
         fault?.targets ?? []
       )
-      if (clock === undefined) await this.#inject({ ...(fault as Fault), id })
+      if (clock === undefined) await this.#inject(planned, { ...(fault as Fault), id })
       else if (clock.begin.advanceMs !== undefined) await this.#target.advanceClock(clock.begin.advanceMs, signal)
       else await this.#target.call({ method: 'clock', params: clock.begin })
     } catch {
@@ -122,8 +130,9 @@ export class LiveFaultInjector {
     }
   }
 
-  async #inject(fault: Fault): Promise<void> {
-    const { warnings = [] } = (await this.#target.call({ method: 'chaos', params: fault })) as Injected
+  async #inject(planned: LiveFault, fault: Fault): Promise<void> {
+    const { misses = [], warnings = [] } = (await this.#target.call({ method: 'chaos', params: fault })) as Injected
+    if (misses.some(sparesTarget)) this.partial.push(planned)
     for (const warning of warnings) this.warnings.add(`${fault.action}: ${warning}`)
   }
 

@@ -123,13 +123,15 @@ export class LiveRun {
 
   #describeMissingEvidence(): string | undefined {
     const { isChecked } = this.#options
-    const { attempted, ineffective } = this.injector
+    const { attempted, ineffective, partial } = this.injector
     if (this.#disturbance !== undefined) return `${this.#disturbance}, which can explain a failed check`
     if (this.probers.some(({ stats }) => stats.report().calls < callsMin))
       return 'a probe made only one call, so raise --for or lower `every`'
     if (this.#undecidedBound !== undefined) return this.#undecidedBound
     if (attempted.length === 0) return 'no fault was injected, so raise --for'
     if (attempted.length === ineffective.length) return 'no fault had an effect, so raise --for or change --faults'
+    if (new Set([...ineffective, ...partial]).size === attempted.length)
+      return 'each fault missed a part of its target, so change --faults'
     if (isChecked && this.stats.counts().acknowledged === 0) return 'no write succeeded, so raise --for'
     if (!isChecked && this.probers.length + this.workloadCount === 0)
       return 'nothing was checked, so deploy a workload, add --probe or remove --no-check'

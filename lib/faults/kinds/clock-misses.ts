@@ -2,13 +2,14 @@
 // affected.
 
 import type { ResolvedFault } from '../fault-kind-definition.js'
-import { runtimeWarnings } from '../fault-limitation-warnings.js'
+import { type FaultMiss, runtimeMisses } from '../fault-misses.js'
 import type { FaultTopology } from '../targets/topology.js'
 
-export const clockWarnings = ({ hit }: ResolvedFault, topology: FaultTopology): string[] =>
-  runtimeWarnings(
+export const clockMisses = ({ hit }: ResolvedFault, topology: FaultTopology): FaultMiss[] =>
+  runtimeMisses(
     hit,
     topology,
+    'programs',
     ['runc', 'module', 'program'],
     containers => `the clock and timers of ${containers} keep the true time`
   )
