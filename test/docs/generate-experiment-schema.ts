@@ -48,7 +48,8 @@ const conditionFields = {
   unless: described('Excludes values at JSONPaths.', valuesByPath),
   count: integer(0),
   atLeast: integer(0),
-  atMost: integer(0)
+  atMost: integer(0),
+  allowUnseen: described('Allows names and values that nothing has in the whole run.', { type: 'boolean' })
 }
 const condition = more => ({
   ...object({ ...conditionFields, ...more }),
@@ -57,7 +58,10 @@ const condition = more => ({
 
 /** The fields of each kind of step. The first one names it. */
 const stepKinds = [
-  { fault: described('Starts a fault without waiting.', ref('fault')) },
+  {
+    fault: described('Starts a fault without waiting.', ref('fault')),
+    ignoreMisses: described('Gives the checks a verdict whatever the fault misses.', { type: 'boolean' })
+  },
   {
     wait: described('Waits for a time, a condition, acknowledged writes, calls, a failover or watchers.', {
       anyOf: [

@@ -603,7 +603,8 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...base,
       'lib/io/process/node',
       ...api,
-      ...of('kubernetes', 'health client'),
+      'lib/io/resources/node',
+      ...of('kubernetes', 'feature-gates health client'),
       'lib/faults',
       'lib/tools/chaos/probe',
       'lib/tools/checkers',
@@ -720,7 +721,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/kubernetes/network',
       ...of('containers', 'runtime simulated'),
       ...base,
-      ...of('kubernetes', 'feature-gates health client kubelet'),
+      ...of('kubernetes', 'feature-gates health client kubelet object'),
       'lib/faults',
       'lib/faults/sim',
       'lib/tools/chaos/probe',
@@ -736,7 +737,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/io/sockets',
       'lib/store/storage',
       'lib/runtime/trace',
-      ...of('kubernetes', 'object kinds')
+      'lib/kubernetes/kinds'
     ]
   },
   'lib/hosts/simulator/node': {

@@ -13,10 +13,11 @@ import {
   statusError,
   type WatchEvent
 } from '../../../kubernetes/client/index.js'
+import { versionedResourceName } from '../../../kubernetes/feature-gates/index.js'
 import { healthOf } from '../../../kubernetes/health/index.js'
 import type { Pod } from '../../../kubernetes/kinds/index.js'
 import { dnsAddress } from '../../../kubernetes/network/index.js'
-import type { ApiObject } from '../../../kubernetes/object/index.js'
+import { type ApiObject, parseSchemas, type Schemas } from '../../../kubernetes/object/index.js'
 import {
   buildTopology,
   defaultClusterConfig,
@@ -118,6 +119,7 @@ export class SimulatedHost implements ExperimentHost {
   readonly #objects = new StoredObjects()
   readonly #history = new ClusterHistory()
   readonly #storeOperations: SimulatedStoreOperations
+  readonly #schemaBytes: Uint8Array
   readonly #nodeCount: number
   readonly #startMsMax: number
   readonly #apiservers: readonly string[]
@@ -143,6 +145,9 @@ export class SimulatedHost implements ExperimentHost {
     this.#loadControllerSupervisor = loadControllerSupervisor
     const config = { ...defaultClusterConfig, ...cluster, runtime: 'simulated', unknownImages: 'simulate' } as const
     this.timing = config.timing
+    this.#schemaBytes = cast.resources.get(
+      versionedResourceName(config.kubernetesVersion, 'schemas.json')
+    ) as Uint8Array
     const { listenAfterMs = 0, hasCloudDisks = false } = simulator ?? {}
     const controllers = hasCloudDisks ? ['-local-path-provisioner', ...config.controllers] : config.controllers
     const { machines } = buildTopology({ ...config, controllers }, { ...networkedEnvironment, listenAfterMs })
@@ -257,15 +262,19 @@ export class SimulatedHost implements ExperimentHost {
     return { done: true, value: threads.flatMap(thread => thread.scrape(names)) }
   }
 
+  schemas(): Schemas {
+    return parseSchemas(this.#schemaBytes)
+  }
+
   storedObjects(storagePrefix: string): PendingResult<TracedObject[]> {
     return { done: true, value: this.#objects.listUnder(storagePrefix) }
   }
 
   readonly clusterMs = (): number => this.cluster.world.cluster.readAt(this.cluster.world.timeline.nowUs)
 
-  followPods(listener: (pod: Pod, isDeleted: boolean) => void): readonly Pod[] {
-    this.#objects.listen('pods', listener)
-    return this.#objects.list('pods')
+  followStored<T>(storagePrefix: string, listener: (object: T, isDeleted: boolean) => void): readonly T[] {
+    this.#objects.listen(storagePrefix, listener)
+    return this.#objects.listUnder(storagePrefix) as T[]
   }
 
   nowMs(): number {
@@ -273,9 +282,16 @@ export class SimulatedHost implements ExperimentHost {
   }
 
   request({ method, path, body, contentType }: ApiCall, timeoutMs: number): PendingResult<ApiResult<unknown>> {
-    return this.#callApi(api =>
-      api.call(method, path, body, { timeoutMs, ...(contentType !== undefined && { contentType }) })
-    )
+    const { world } = this.cluster
+    const pending: PendingResult<ApiResult<unknown>> = this.#callApi(function* (api) {
+      const result = yield* api.call(method, path, body, {
+        timeoutMs,
+        ...(contentType !== undefined && { contentType })
+      })
+      Object.assign(pending, { doneAtMs: world.nowMs })
+      return result
+    })
+    return pending
   }
 
   watch(

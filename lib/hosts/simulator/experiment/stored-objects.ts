@@ -15,7 +15,7 @@ export class StoredObjects {
   readonly #revisions = new Map<string, number>()
   /** When the last `timesMax` revisions were stored. */
   readonly #timesMs = new Map<number, number>()
-  readonly #listeners = new Map<string, Listener<never>[]>()
+  readonly #listeners: { readonly prefix: string; readonly listener: Listener<never> }[] = []
 
   get<T>(resource: string, key: string): T | undefined {
     return this.#objects.get(resource)?.get(key) as T | undefined
@@ -41,8 +41,8 @@ export class StoredObjects {
     return this.#timesMs.get(revision)
   }
 
-  listen<T>(resource: string, listener: Listener<T>): void {
-    this.#listeners.set(resource, [...(this.#listeners.get(resource) ?? []), listener])
+  listen<T>(storagePrefix: string, listener: Listener<T>): void {
+    this.#listeners.push({ prefix: `${storagePrefix}/`, listener })
   }
 
   record({ key: path, object, revision, atUs }: ObjectRecord): void {
@@ -58,6 +58,7 @@ export class StoredObjects {
     if (object === null) objects.delete(key)
     else this.#objects.set(resource, objects.set(key, object))
     this.#revisions.set(last.kind, revision)
-    for (const listener of this.#listeners.get(resource) ?? []) listener(last as never, object === null)
+    for (const { prefix, listener } of this.#listeners)
+      if (path.startsWith(prefix)) listener(last as never, object === null)
   }
 }

@@ -80,6 +80,8 @@ export const describeApiError = ({ code, message }: ApiError): string =>
   code === 0 ? `the API does not respond (${message})` : message
 
 export class ExperimentApiClient {
+  /** Gets whatever the run reads. `holder` is a kind, or the role or address that selected components. */
+  onRead: ((holder: string, items: readonly object[]) => void) | undefined
   readonly #host: ExperimentHost
   /** Waiting for minutes of virtual time would otherwise repeat the same list thousands of times. */
   readonly #lists = new Map<string, { readonly revision: number; readonly value: ListedObjects }>()
@@ -144,6 +146,7 @@ export class ExperimentApiClient {
     const list = yield* this.#read<{ items: readonly TracedObject[]; metadata: { resourceVersion: string } }>(path)
     if (!list.ok) return list
     const items = list.value.items.map(item => ({ ...item, kind: resource.kind }))
+    this.onRead?.(resource.kind, items)
     const value = { items, revision: list.value.metadata.resourceVersion }
     if (revision !== undefined) this.#lists.set(path, { revision, value })
     return { ok: true, value }

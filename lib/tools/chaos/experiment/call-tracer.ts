@@ -33,7 +33,7 @@ export const isProberMessage = (record: TraceRecord): boolean =>
   record.what === 'message' && (record.from.startsWith(proberPrefix) || record.to.startsWith(proberPrefix))
 
 export class CallTracer {
-  readonly #host: Pick<ExperimentHost, 'nowMs' | 'followPods' | 'trace'>
+  readonly #host: Pick<ExperimentHost, 'nowMs' | 'followStored' | 'trace'>
   readonly #probe: { readonly name: string; readonly everyMs: number }
   /** These keep deleted pods, because a node can still send calls to them. */
   readonly #podsByUid = new Map<string | undefined, Destination>()
@@ -42,12 +42,13 @@ export class CallTracer {
   #succeeded = 0
 
   constructor(
-    host: Pick<ExperimentHost, 'nowMs' | 'followPods' | 'trace'>,
+    host: Pick<ExperimentHost, 'nowMs' | 'followStored' | 'trace'>,
     probe: { readonly name: string; readonly everyMs: number }
   ) {
     this.#host = host
     this.#probe = probe
-    for (const pod of host.followPods?.(changed => this.#rememberPod(changed)) ?? []) this.#rememberPod(pod)
+    for (const pod of host.followStored?.<Pod>('pods', changed => this.#rememberPod(changed)) ?? [])
+      this.#rememberPod(pod)
   }
 
   /** Adds calls in the order in which they began. `atMs` is on the host's clock. */

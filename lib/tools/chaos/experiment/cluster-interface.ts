@@ -4,8 +4,7 @@
 
 import type { Fault, FaultList, FaultTopology, Injected, TopologyQuery } from '../../../faults/index.js'
 import type { ApiResult, WatchEvent } from '../../../kubernetes/client/index.js'
-import type { Pod } from '../../../kubernetes/kinds/index.js'
-import type { ApiObject } from '../../../kubernetes/object/index.js'
+import type { ApiObject, Schemas } from '../../../kubernetes/object/index.js'
 import type { NewController, TimingName } from '../../../kubernetes/topology/index.js'
 import type { ComponentState, Explanation } from '../../../observability/history/why/index.js'
 import type { ActorFacts, ActorInspection, ActorScrape } from '../../../runtime/actor/index.js'
@@ -72,10 +71,15 @@ export interface ExperimentHost {
   inspect(address: string): PendingResult<ActorInspection | undefined>
   /** Reads the metrics of all components, without a message. Only the families with these names have samples. */
   scrape(names: readonly string[]): PendingResult<readonly ActorScrape[]>
+  /** Returns the schemas of the built-in kinds, in the cluster's version of Kubernetes. */
+  schemas(): Schemas
   /** Reads objects without the API. The result is undefined while the store cannot be read. */
   storedObjects(storagePrefix: string): PendingResult<readonly TracedObject[] | undefined>
-  /** Returns the pods, and reports each change at the moment when it is stored. */
-  followPods?(listener: (pod: Pod, isDeleted: boolean) => void): readonly Pod[]
+  /** Returns the objects under a prefix, and reports each change at the moment when it is stored. */
+  followStored?<T = TracedObject>(
+    storagePrefix: string,
+    listener: (object: T, isDeleted: boolean) => void
+  ): readonly T[]
   /**
    * Adds a record to the run's trace, whose time is that of `nowMs`. This is absent if the host keeps no such trace.
    */
@@ -154,6 +158,8 @@ export interface PendingResult<V> {
   readonly done: boolean
   readonly value: V | undefined
   readonly error?: string | undefined
+  /** When the value arrived, on the host's clock. The caller notices that up to a tick later. */
+  readonly doneAtMs?: number | undefined
 }
 
 export interface RunningCommand {

@@ -27,8 +27,14 @@ import {
 } from './expected-condition.js'
 import { FollowedObjects } from './followed-objects.js'
 
-/** `revision` is that of the change that has led to these objects. It is absent after a list. */
-type Evaluate = (objects: FollowedObjects, revision?: number) => ConditionResult
+/** Says how the objects came to be known. After a `relist`, some changes may have been missed. */
+export interface ObservedChange {
+  readonly type: 'list' | 'relist' | 'event'
+  readonly revision: number
+}
+
+type Evaluate = (objects: FollowedObjects, change: ObservedChange) => ConditionResult
+type WatchListener = (isComplete: boolean, beganMs: number) => void
 
 /** A watch goes on for as long as its result holds. */
 export const keepWatching: ConditionResult = { holds: true, text: '' }
@@ -40,6 +46,8 @@ const polledObjectsMax = 50
 /** Watches are short, so that a watch on an unresponsive apiserver is soon replaced. */
 const watchSeconds = 1
 const watchTimeoutMs = 3_000
+/** An API server that has restarted cannot resume a watch, but the next one may. */
+const resumeTriesMax = 3
 
 export class ConditionObserver {
   readonly #host: ExperimentHost
@@ -81,10 +89,10 @@ export class ConditionObserver {
       }
       let hasFailed = false
       const evaluate: Evaluate = objects => (objects.satisfy(condition) === expected ? stopWatching : keepWatching)
-      const onFailure = (): void => {
-        hasFailed = true
+      const onEnd: WatchListener = isComplete => {
+        hasFailed ||= !isComplete
       }
-      const watch = this.#watchChanges(evaluate, selection, list, isOver, onFailure)
+      const watch = this.#watchChanges(evaluate, selection, list, isOver, onEnd)
       while (!isOver() && !hasFailed && watch.next().done !== true) yield
     }
   }
@@ -113,10 +121,15 @@ export class ConditionObserver {
   }
 
   /** Like `always`, but passes the selected objects to `evaluate` at first and after every change. */
-  *follow(selection: ObjectSelection, evaluate: Evaluate, isFinished: () => boolean): Task<Task<ConditionResult>> {
+  *follow(
+    selection: ObjectSelection,
+    evaluate: Evaluate,
+    isFinished: () => boolean,
+    onEnd?: WatchListener
+  ): Task<Task<ConditionResult>> {
     const first = yield* this.#client.list(selection)
     if (!first.ok) throw new ExperimentRunError(describeApiError(first.error), selection.path)
-    return this.#watchChanges(evaluate, selection, first, isFinished)
+    return this.#watchChanges(evaluate, selection, first, isFinished, onEnd)
   }
 
   *#poll(condition: ExperimentCondition, isFinished: () => boolean): Task<ConditionResult> {
@@ -131,11 +144,13 @@ export class ConditionObserver {
     selection: ObjectSelection,
     first: ApiResult<ListedObjects>,
     isFinished: () => boolean,
-    onFailure?: () => void
+    onEnd?: WatchListener
   ): Task<ConditionResult> {
     const resource = yield* this.#client.resolveResource(selection)
     let objects: FollowedObjects | undefined
-    let [revision, changes] = ['', 0]
+    let revision = ''
+    let changes = 0
+    let expiries = 0
     let result = keepWatching
     for (let isLast = false; result.holds && !isLast;) {
       if (revision === '') {
@@ -144,24 +159,33 @@ export class ConditionObserver {
           yield* sleep(this.#host, pollIntervalMs)
           continue
         }
+        const type = objects === undefined ? 'list' : 'relist'
         objects = new FollowedObjects(list.value.items)
         revision = list.value.revision
-        result = evaluate(objects)
+        result = evaluate(objects, { type, revision: Number(revision) })
       }
       const wasFinished = isFinished()
+      const beganMs = this.#host.nowMs()
+      let hasExpired = false
       const query = { watch: true, resourceVersion: revision, allowWatchBookmarks: true, timeoutSeconds: watchSeconds }
       const watch = this.#host.watch(listPath(resource, selection, query), watchTimeoutMs, ({ type, object }) => {
-        revision = type === 'ERROR' ? '' : (object.metadata.resourceVersion ?? '')
+        if (type === 'ERROR') hasExpired = true
+        else revision = object.metadata.resourceVersion ?? ''
         if (type === 'ERROR' || type === 'BOOKMARK' || !result.holds || objects === undefined) return
         objects.update(object as TracedObject, type === 'DELETED')
+        this.#client.onRead?.(resource.kind, [object])
         changes++
-        result = evaluate(objects, Number(revision))
+        result = evaluate(objects, { type: 'event', revision: Number(revision) })
       })
       while (!watch.done && result.holds) yield
-      if (watch.value?.ok === false) onFailure?.()
-      if (watch.value?.ok === false && isExpired(watch.value.error)) revision = ''
-      if (watch.value?.ok === false) yield* sleep(this.#host, pollIntervalMs)
-      else isLast = wasFinished && revision !== ''
+      const error = watch.value?.ok === false ? watch.value.error : undefined
+      hasExpired ||= error !== undefined && isExpired(error)
+      const isComplete = error === undefined && !hasExpired
+      onEnd?.(isComplete, beganMs)
+      isLast = wasFinished && isComplete
+      if (isComplete) expiries = 0
+      if (hasExpired && ++expiries % resumeTriesMax === 0) revision = ''
+      if (!hasExpired && error !== undefined) yield* sleep(this.#host, pollIntervalMs)
     }
     return result.holds ? { holds: true, text: `through ${changes} ${changes === 1 ? 'change' : 'changes'}` } : result
   }
@@ -169,6 +193,7 @@ export class ConditionObserver {
   *#findComponents({ parts: name, path }: ComponentSelection): Task<readonly ConditionItem[]> {
     const { parts } = yield* awaitResult(this.#host.topology({ pods: false, zones: false }))
     const found = parts.filter(({ role, address }) => role === name || address === name)
+    this.#client.onRead?.(name, found)
     if (found.length > 0) return found
     const roles = new Set(parts.map(({ role }) => role).filter(role => !role.endsWith('-controller')))
     throw new ExperimentRunError(

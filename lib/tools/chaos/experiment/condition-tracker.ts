@@ -1,19 +1,16 @@
-// Follows a condition through a whole run, and knows the change that last made it true. A poll would learn of that
-// change up to a tenth of a second late, which is as long as some elections take.
+// Follows a condition through a whole run, and knows the change that last made it true.
 
-import type { ActorFacts } from '../../../runtime/actor/index.js'
 import type { ExperimentHost, Task } from './cluster-interface.js'
-import { type ConditionObserver, keepWatching } from './condition-observer.js'
+import { readAtComponentChanges } from './component-changes.js'
+import { type ConditionObserver, keepWatching, type ObservedChange } from './condition-observer.js'
 import type { ConditionResult, ExperimentCondition } from './expected-condition.js'
 import type { FollowedObjects } from './followed-objects.js'
-
-/** Returns the facts that a condition on components can test. */
-const standingOf = (facts: ActorFacts | undefined): string =>
-  facts === undefined ? 'down' : JSON.stringify([facts.role, facts.leader, facts.term, facts.down])
 
 export class ConditionTracker {
   /** When the condition began to hold. It is undefined while the condition does not hold. */
   sinceMs: number | undefined
+  /** True if the watch missed the change, so that `sinceMs` is only the time of the next list. */
+  isFromRelist = false
   readonly #host: ExperimentHost
   readonly #observer: ConditionObserver
   readonly #condition: ExperimentCondition
@@ -29,11 +26,14 @@ export class ConditionTracker {
     const { of: selection } = this.#condition
     if ('parts' in selection) {
       this.#record((yield* this.#observer.check(this.#condition)).holds, this.#host.nowMs())
-      return this.#followComponents()
+      const check = (): Task<ConditionResult> => this.#observer.check(this.#condition)
+      return readAtComponentChanges(this.#host, check, ({ holds }, atMs) => this.#record(holds, atMs))
     }
-    const evaluate = (objects: FollowedObjects, revision = 0): ConditionResult => {
+    const evaluate = (objects: FollowedObjects, { type, revision }: ObservedChange): ConditionResult => {
       const holds = objects.satisfy(this.#condition)
-      this.#record(holds, this.#host.storedAtMs?.(revision) ?? this.#host.nowMs())
+      if (this.sinceMs === undefined) this.isFromRelist = type === 'relist'
+      const storedMs = type === 'event' ? this.#host.storedAtMs?.(revision) : undefined
+      this.#record(holds, storedMs ?? this.#host.nowMs())
       return keepWatching
     }
     return yield* this.#observer.follow(selection, evaluate, () => false)
@@ -41,29 +41,5 @@ export class ConditionTracker {
 
   #record(holds: boolean, atMs: number): void {
     this.sinceMs = holds ? (this.sinceMs ?? atMs) : undefined
-  }
-
-  *#followComponents(): Task<void> {
-    const standings = new Map<string, string>()
-    const checks: {
-      readonly atMs: number
-      readonly task: Task<ConditionResult>
-      result: ConditionResult | undefined
-    }[] = []
-    const stop = this.#host.followFacts?.((address, facts) => {
-      const standing = standingOf(facts)
-      if (standings.get(address) === standing) return
-      standings.set(address, standing)
-      // The check starts here, so that it sees the components as they are after this very change.
-      const task = this.#observer.check(this.#condition)
-      checks.push({ atMs: this.#host.nowMs(), task, result: task.next().value ?? undefined })
-    })
-    try {
-      for (; ; yield)
-        for (let check = checks.shift(); check !== undefined; check = checks.shift())
-          this.#record((check.result ?? (yield* check.task)).holds, check.atMs)
-    } finally {
-      stop?.()
-    }
   }
 }

@@ -67,9 +67,9 @@ export class DiagnosisRecorder {
       holds: this.#pods.record(this.#pods.isEmpty ? -1 : elapsedMs(), pods as readonly Pod[]),
       text: fullMessage
     })
-    if (host.followPods === undefined)
+    if (host.followStored === undefined)
       return yield* observer.follow(selectAll('pods'), pods => record(pods.list()), isFinished)
-    record(host.followPods((pod, isDeleted) => this.#pods.recordChange(elapsedMs(), pod, isDeleted)))
+    record(host.followStored<Pod>('pods', (pod, isDeleted) => this.#pods.recordChange(elapsedMs(), pod, isDeleted)))
     return undefined
   }
 

@@ -34,13 +34,25 @@ export interface ExperimentCondition {
   readonly of: ObjectSelection | ComponentSelection
   readonly tests: readonly ItemTest[]
   readonly count: Bounds
+  /** If true, its names, labels and values count as correct even if nothing has them in the whole run. */
+  readonly allowsUnseen: boolean
   readonly text: string
 }
 
-interface ItemTest {
+export interface ItemTest {
   readonly text: string
+  /** What the test compares. It is absent in a test of health. */
+  readonly target?: TestedValue
   /** Describes the item's actual state if it fails the test. Returns undefined if it passes. */
   failure(item: ConditionItem): string | undefined
+}
+
+interface TestedValue {
+  /** The field of the experiment that has the test. */
+  readonly field: string
+  readonly path: JsonPath
+  readonly value: unknown
+  readonly isSecret?: true
 }
 
 /** An API object, or a component of the cluster's topology. */
@@ -52,6 +64,8 @@ export interface ConditionResult {
   readonly text: string
   /** When the condition began to hold, on the host's clock, if the check knows that. */
   readonly sinceMs?: number | undefined
+  /** Why the time at which the condition began to hold is not known. */
+  readonly unknownSince?: string
   /** When a fault began, which is after its step has looked up the targets. */
   readonly injectedAtMs?: number
   /** When the last poll began that found the opposite. */
@@ -73,12 +87,15 @@ export function readCondition(fields: ConfigReader): ExperimentCondition {
   const [exactly, bounds] = [readCount(fields, 'count'), readBounds(fields, readCount)]
   if (exactly !== undefined && isBounded(bounds)) fields.fault('count', 'cannot be combined with atLeast or atMost')
   const count = exactly === undefined ? bounds : { atLeast: exactly, atMost: exactly }
+  const isSingle = 'name' in selection && selection.name !== undefined
+  if (isBounded(count) && isWithin(0, count) && isWithin(isSingle ? 1 : Number.POSITIVE_INFINITY, count))
+    fields.fault(count.atMost === undefined ? 'atLeast' : 'atMost', 'holds whatever happens, so it checks nothing')
   const subject = 'parts' in selection ? parts : formatObjectSelection(selection)
   const testsText = tests.map(({ text }) => text).join(', ')
   const text = isBounded(count)
     ? `${formatBounds(count, String)} of ${subject} ${testsText}`
     : `${subject} ${testsText || 'exists'}`
-  return { of: selection, tests, count, text: text.trim() }
+  return { of: selection, tests, count, allowsUnseen: fields.flag('allowUnseen', false), text: text.trim() }
 }
 
 export const formatObjectSelection = ({ resource, name, namespace, selector }: ObjectSelection): string =>
@@ -119,7 +136,8 @@ function objectTests(fields: ConfigReader): ItemTest[] {
     const path = parseJsonPath(`.status.conditions[?(@.type=="${type}")].status`)
     if (type === undefined || path === undefined)
       fields.fault('condition', 'must be a condition type with an optional status, such as Ready or Ready=False')
-    else tests.push({ ...valueTest(type, path, status, true), text: condition })
+    else
+      tests.push({ ...valueTest(type, { field: fields.at('condition'), path, value: status }, true), text: condition })
   }
   if (fields.raw('healthy') !== undefined) {
     const shouldMatch = fields.flag('healthy', true)
@@ -145,8 +163,10 @@ function pathTests(fields: ConfigReader, key: string, shouldMatch: boolean, isOf
       fields.fault(`${key}.${name}`, 'must be a path such as status.phase or spec.taints[*].key')
     else if (typeof value === 'object' && value !== null)
       fields.fault(`${key}.${name}`, 'must be text, a number, true, false or null')
-    else if (isOfSecrets && isSecretPath(name)) return [secretTest(name, path, value, shouldMatch)]
-    else return [valueTest(name, path, value, shouldMatch)]
+    else {
+      const test = isOfSecrets && isSecretPath(name) ? secretTest : valueTest
+      return [test(name, { field: fields.at(`${key}.${name}`), path, value }, shouldMatch)]
+    }
     return []
   })
 }
@@ -155,8 +175,10 @@ function pathTests(fields: ConfigReader, key: string, shouldMatch: boolean, isOf
  * Builds a test of the value at a path. Null matches a missing field. So do 0, false and the empty string, because the
  * API omits most zero values.
  */
-function valueTest(name: string, path: JsonPath, value: unknown, shouldMatch: boolean): ItemTest {
+function valueTest(name: string, target: TestedValue, shouldMatch: boolean): ItemTest {
+  const { path, value } = target
   return {
+    target,
     text: `${name}${shouldMatch ? '=' : '!='}${value}`,
     failure(item) {
       const found = path.find(item)
@@ -172,9 +194,11 @@ function valueTest(name: string, path: JsonPath, value: unknown, shouldMatch: bo
 }
 
 /** Builds a test of a Secret's value, which quotes neither the expected value nor the actual one. */
-function secretTest(name: string, path: JsonPath, value: unknown, shouldMatch: boolean): ItemTest {
-  const test = valueTest(name, path, value, shouldMatch)
+function secretTest(name: string, target: TestedValue, shouldMatch: boolean): ItemTest {
+  const { path, value } = target
+  const test = valueTest(name, target, shouldMatch)
   return {
+    target: { ...target, isSecret: true },
     text: value === null ? test.text : `${name}${shouldMatch ? '=' : '!='}${hiddenText}`,
     failure(item) {
       if (test.failure(item) === undefined) return undefined

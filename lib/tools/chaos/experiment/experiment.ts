@@ -26,7 +26,7 @@ export interface Experiment {
   readonly recordsTimeline?: boolean
   /** If true, the report has the cluster's `history`, so that the run can be compared with others. */
   readonly recordsHistory?: boolean
-  /** If true, the run is one of a study, and need not check anything. */
+  /** If true, the run is one of a study, and ends with its last step unless a check needs more time. */
   readonly isStudy?: boolean
   readonly manifests: readonly Manifest[]
   /** The user's own controllers, which start once the manifests are applied. */
@@ -182,7 +182,13 @@ export interface Measure {
 }
 
 export type StepAction =
-  | { readonly verb: 'fault'; readonly fault: Fault; readonly targetCommands: readonly TargetCommand[] }
+  | {
+      readonly verb: 'fault'
+      readonly fault: Fault
+      readonly targetCommands: readonly TargetCommand[]
+      /** If true, the checks have a verdict whatever the fault misses. */
+      readonly ignoresMisses?: boolean
+    }
   | {
       readonly verb: 'awaitWrites' | 'awaitCalls' | 'awaitFailedCalls'
       readonly count: number

@@ -1,21 +1,23 @@
 // Takes the measures of one run. A measure begins at the last fault, or at the start of the step that it names.
 //
-// Every measure has a result, also if its step has failed or has not run.
+// Every measure has a result, also if its step has failed or has not run. A value that is not exact is left out.
 
 import { formatDuration } from '../../../runtime/std/index.js'
 import { type RunClock, toExactClusterMs } from '../probe/index.js'
+import type { ExperimentApiClient } from './api-client.js'
 import { awaitResult, type ExperimentHost, ExperimentRunError, type Task } from './cluster-interface.js'
-import { type ConditionObserver, keepWatching } from './condition-observer.js'
+import type { ConditionObserver } from './condition-observer.js'
 import { ConditionTracker } from './condition-tracker.js'
-import { type ConditionResult, countPassing, type ObjectSelection } from './expected-condition.js'
+import { type ConditionResult, countPassing } from './expected-condition.js'
 import { type ActionStep, type Counted, startsMeasures, unitOfMeasure } from './experiment.js'
 import { followLeader } from './leader-changes.js'
 import { type ExperimentProber, failedCallsMax } from './prober.js'
+import { WriteCounter } from './write-counter.js'
 
 export interface MeasureResult {
   readonly name: string
   readonly unit: 'ms' | 'count'
-  /** `failed` means that the step timed out or was refused, and `skipped` that it did not run. */
+  /** `failed` means that the step timed out or was refused. `skipped` means that it did not run, or is not exact. */
   readonly outcome: 'measured' | 'failed' | 'skipped'
   readonly value: number | null
   /** The condition already held when the measure began, so its value is 0. */
@@ -29,23 +31,30 @@ const trackerLagMs = 1_000
 const changesMax = 1_000_000
 
 export class Measurer {
+  /** Why the value of a step's measure is not known. */
+  readonly unknown = new Map<ActionStep, string>()
+  readonly #client: ExperimentApiClient
   readonly #host: ExperimentHost
   readonly #observer: ConditionObserver
   readonly #probers: readonly ExperimentProber[]
   readonly #steps: readonly ActionStep[]
   readonly #trackers = new Map<ActionStep, ConditionTracker>()
   readonly #changeTimesMs = new Map<Counted, number[]>()
+  readonly #writeCounters = new Map<Counted, WriteCounter>()
   readonly #taken = new Map<ActionStep, Taken>()
   readonly #stepStartsMs = new Map<string, number>()
   #lastFaultMs: number | undefined
+  #lastRestoreMs: number | undefined
 
   constructor(
     host: ExperimentHost,
+    client: ExperimentApiClient,
     observer: ConditionObserver,
     probers: readonly ExperimentProber[],
     steps: readonly ActionStep[]
   ) {
     this.#host = host
+    this.#client = client
     this.#observer = observer
     this.#probers = probers
     this.#steps = steps.filter(({ measure }) => measure !== undefined)
@@ -55,8 +64,11 @@ export class Measurer {
   *start(isFinished: () => boolean): Task<Task<boolean>[]> {
     const followers: Task<unknown>[] = []
     for (const step of this.#steps) {
-      if (step.verb === 'count' && step.counted.type === 'writes')
-        followers.push(yield* this.#followWrites(step.counted, step.counted.selection))
+      if (step.verb === 'count' && step.counted.type === 'writes') {
+        const counter = new WriteCounter(this.#host, this.#client, step.counted.selection)
+        this.#writeCounters.set(step.counted, counter)
+        followers.push(yield* counter.start(this.#observer))
+      }
       if (step.verb === 'count' && step.counted.type === 'leaderChanges')
         followers.push(yield* followLeader(this.#host, step.counted.role, this.#changeRecorderOf(step.counted)))
       if (step.verb !== 'wait') continue
@@ -67,21 +79,12 @@ export class Measurer {
     return followers.map(follower => runUntil(follower, isFinished))
   }
 
-  #changeRecorderOf(counted: Counted): () => void {
+  #changeRecorderOf(counted: Counted): (atMs: number) => void {
     const timesMs: number[] = []
     this.#changeTimesMs.set(counted, timesMs)
-    return () => {
-      if (timesMs.length < changesMax) timesMs.push(this.#host.nowMs())
+    return atMs => {
+      if (timesMs.length < changesMax) timesMs.push(atMs)
     }
-  }
-
-  #followWrites(counted: Counted, selection: ObjectSelection): Task<Task<unknown>> {
-    const recordChange = this.#changeRecorderOf(counted)
-    const record = (_items: unknown, revision?: number): ConditionResult => {
-      if (revision !== undefined) recordChange()
-      return keepWatching
-    }
-    return this.#observer.follow(selection, record, () => false)
   }
 
   /** Performs a step, and takes its measure if it has one. */
@@ -102,6 +105,10 @@ export class Measurer {
     this.#taken.set(step, 'failed')
     if (!result.holds) return result
     const endMs = yield* this.#findEndMs(step, result)
+    if (result.unknownSince !== undefined) return this.#omit(step, result.unknownSince)
+    // A restore changes the objects without an event, so its clients learn of them by a list too.
+    if (this.#trackers.get(step)?.isFromRelist === true && this.#lastRestoreMs === undefined && endMs >= startMs)
+      return this.#omit(step, 'its condition became true while no watch could be resumed')
     this.#taken.set(step, { startMs, endMs })
     const line = `${step.measure.name}: ${formatDuration(Math.max(0, endMs - startMs))}`
     return { holds: true, text: `${result.text}\n${line}`.trim() }
@@ -110,6 +117,13 @@ export class Measurer {
   #mark(step: ActionStep, atMs: number): void {
     this.#stepStartsMs.set(step.name, atMs)
     if (startsMeasures(step)) this.#lastFaultMs = atMs
+    if (step.verb === 'store' && step.operation.action === 'restore') this.#lastRestoreMs = atMs
+  }
+
+  #omit(step: ActionStep, reason: string): ConditionResult {
+    this.#taken.delete(step)
+    this.unknown.set(step, `"${step.measure?.name}" is not known, because ${reason}`)
+    return { holds: true, text: '' }
   }
 
   /** The time of the poll remains if no change explains the result, as after a pause. */
@@ -123,6 +137,7 @@ export class Measurer {
 
   *#count(step: Extract<ActionStep, { verb: 'count' }>, fromMs: number): Task<ConditionResult> {
     const count = yield* this.#readCount(step.counted, fromMs)
+    if (typeof count === 'string' && step.counted.type !== 'objects') return this.#omit(step, count)
     this.#taken.set(step, typeof count === 'string' ? 'failed' : { count })
     if (typeof count === 'string') return { holds: false, text: count }
     return {
@@ -135,8 +150,8 @@ export class Measurer {
   *#readCount(counted: Counted, fromMs: number): Task<number | string> {
     const countFrom = (timesMs: readonly number[] = [], max: number): number | string =>
       timesMs.length < max ? timesMs.filter(atMs => atMs >= fromMs).length : `a run can count at most ${max}`
-    if (counted.type === 'writes' || counted.type === 'leaderChanges')
-      return countFrom(this.#changeTimesMs.get(counted), changesMax)
+    if (counted.type === 'writes') return yield* (this.#writeCounters.get(counted) as WriteCounter).countSince(fromMs)
+    if (counted.type === 'leaderChanges') return countFrom(this.#changeTimesMs.get(counted), changesMax)
     if ('probe' in counted) {
       const prober = this.#probers.find(({ probe }) => probe.name === counted.probe)
       if (counted.type === 'failedCalls') return countFrom(prober?.failureTimesMs, failedCallsMax)

@@ -7,7 +7,7 @@ import { type ApiResult, isNotFound } from '../../../kubernetes/client/index.js'
 import { matchesGlob } from '../../../runtime/std/index.js'
 import { describeRejection } from '../../manifests/index.js'
 import { describeApiError, type ExperimentApiClient } from './api-client.js'
-import { type ExperimentHost, sleep, startDeadline, type Task } from './cluster-interface.js'
+import { type ExperimentHost, ExperimentRunError, sleep, startDeadline, type Task } from './cluster-interface.js'
 import type { ConditionResult, ObjectSelection } from './expected-condition.js'
 import type { ActionStep, Manifest } from './experiment.js'
 
@@ -17,6 +17,7 @@ type WriteStep = Extract<ActionStep, { verb: 'apply' | 'patch' | 'delete' }>
 type Send = <T>(request: () => Task<ApiResult<T>>) => Task<ApiResult<T>>
 
 const retryMs = 500
+const malformedPattern = /strict decoding error|cannot unmarshal|failed to create typed patch object/
 
 export const toConditionResult = (response: ApiResult<unknown>): ConditionResult =>
   response.ok ? { holds: true, text: '' } : { holds: false, text: describeApiError(response.error) }
@@ -37,12 +38,22 @@ export function* writeObjects(
   const object = yield* resolvePattern(client, send, step.object)
   if ('holds' in object) return object
   if (step.verb === 'delete') return yield* remove(client, send, object)
-  return toConditionResult(yield* send(() => client.patch(object, step.patch)))
+  const response = yield* send(() => client.patch(object, step.patch))
+  rejectMalformed(response, step.path)
+  return toConditionResult(response)
+}
+
+/** A field that the kind does not have, or a value of the wrong type, is a mistake in the file and no finding. */
+function rejectMalformed(response: ApiResult<unknown>, path: string): void {
+  if (!response.ok && malformedPattern.test(response.error.message))
+    throw new ExperimentRunError(response.error.message, path)
 }
 
 function* apply(client: ExperimentApiClient, send: Send, manifests: readonly Manifest[]): Task<ConditionResult> {
   for (const manifest of manifests) {
-    const { holds, text } = toConditionResult(yield* send(() => client.apply(manifest.object, manifest.path)))
+    const response = yield* send(() => client.apply(manifest.object, manifest.path))
+    rejectMalformed(response, manifest.path)
+    const { holds, text } = toConditionResult(response)
     if (!holds) return { holds, text: describeRejection(manifest, text) }
   }
   return { holds: true, text: '' }

@@ -32,6 +32,7 @@ import type { OwnControllers } from './own-controllers.js'
 import type { ExperimentProber } from './prober.js'
 import { findEndpointPods } from './selected-pods.js'
 import { describeUncheckedField, serverFieldsOf } from './server-fields.js'
+import type { SpellingCheck } from './spelling/spelling-check.js'
 import type { StepExecutor } from './step-executor.js'
 import { pathInFault } from './step-parser.js'
 import { mayAddMembers } from './store-step.js'
@@ -44,6 +45,7 @@ export interface ExperimentContext {
   readonly observer: ConditionObserver
   readonly executor: StepExecutor
   readonly controllers: OwnControllers
+  readonly spelling: SpellingCheck
   readonly probers: readonly ExperimentProber[]
   readonly workload: WorkloadRunner | undefined
 }
@@ -70,6 +72,7 @@ export function* prepare(experiment: Experiment, context: ExperimentContext, war
   yield* context.controllers.checkNames()
   yield* checkProbeNodes(context.host, experiment)
   yield* client.discover()
+  yield* context.spelling.checkSchemas()
   const installation = { host, client, warnings, hasRealImages: experiment.cluster?.runtime === 'runc' }
   // A real program may need its webhook's configuration to become ready.
   const webhooks =
@@ -116,6 +119,7 @@ export function* prepare(experiment: Experiment, context: ExperimentContext, war
   }
   yield* install(webhooks, installation)
   yield* context.workload?.prepare() ?? []
+  yield* context.spelling.readStore()
 }
 
 /** Returns how long the slowest simulated container takes to listen. */
@@ -200,7 +204,7 @@ function dryRunFault(fault: Fault, topology: FaultTopology): void {
  */
 function* checkNames(
   { steps: groups, always, eventually }: Experiment,
-  { objects: client, observer }: ExperimentContext
+  { objects: client, observer, spelling }: ExperimentContext
 ): Task<void> {
   const steps = flattenSteps(groups)
   const mayDefineResources = (step: ActionStep): boolean =>
@@ -213,6 +217,7 @@ function* checkNames(
       yield* observer.check(element.condition)
     else if ('object' in element && areResourcesKnown) yield* client.resolveResource(element.object)
   }
+  yield* spelling.checkSchemas()
 }
 
 function* checkReadiness(

@@ -98,8 +98,9 @@ export class ExperimentProber {
     const request: ApiCall =
       call === 'api/read' ? { method: 'GET', path: '/api/v1/namespaces/default' } : this.#nextWriteRequest()
     const startedMs = this.#host.nowMs()
-    const response = yield* awaitResult(this.#host.request(request, timeoutMs))
-    const tookMs = Math.min(timeoutMs, this.#host.nowMs() - startedMs)
+    const pending = this.#host.request(request, timeoutMs)
+    const response = yield* awaitResult(pending)
+    const tookMs = Math.min(timeoutMs, (pending.doneAtMs ?? this.#host.nowMs()) - startedMs)
     if (response.ok) return { isAnswered: true, why: '', tookMs }
     return { ...failedCall(response.error.message), ...(tookMs >= timeoutMs - 1 && { tookMs }) }
   }

@@ -49,6 +49,8 @@ export interface ExperimentReport {
   readonly notes: readonly string[]
   /** What the run left untested, such as the part of its target that a fault did not reach. */
   readonly warnings: readonly string[]
+  /** This is set if the run lacks a verdict only because it has no check. */
+  readonly isUnchecked?: true
   /** This is set if a user's controller crashed, got stuck or broke a rule. `errors` has the cause. */
   readonly hasCrashed?: true
   readonly errors: readonly string[]
@@ -69,7 +71,7 @@ export interface ExperimentCheck {
   readonly name: string
   readonly line: number
   readonly result: 'passed' | 'failed' | 'skipped'
-  /** Why a failed check does not fail the run. */
+  /** Why a failed check does not fail the run, or why a check that has run counts as skipped. */
   readonly excuse?: 'accepted' | 'undecided'
   readonly atMs: number
   readonly tookMs: number
@@ -221,7 +223,7 @@ function seriesLines({ series = [] }: ExperimentReport, width: number): string[]
 
 function checkText(check: ExperimentCheck, file: string): string {
   const { group, name, line, result, clusterAtMs, clusterTookMs, detail } = check
-  if (result === 'skipped') return name
+  if (result === 'skipped' && check.excuse === undefined) return name
   const isTimed = group === 'always' ? result === 'failed' : clusterTookMs >= shownTookMsMin
   const time = isTimed ? ` (${group === 'always' ? 'at' : 'took'} ${formatDuration(clusterTookMs)})` : ''
   const head = `${group === 'step' ? `${formatSeconds(clusterAtMs)}: ` : ''}${name}${time}`

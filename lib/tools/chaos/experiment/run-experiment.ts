@@ -6,11 +6,10 @@
 import type { FaultRecord } from '../../../faults/index.js'
 import { timingWarnings } from '../../../kubernetes/health/index.js'
 import { formatDuration } from '../../../runtime/std/index.js'
-import { type ProbeReport, plainClock, type RunClock, toClusterMs } from '../probe/index.js'
+import { couldBeWorse, type ProbeReport, plainClock, type RunClock, skipsOf, toClusterMs } from '../probe/index.js'
 import { ExperimentApiClient } from './api-client.js'
 import { type ExperimentHost, ExperimentRunError, runConcurrently, sleep, type Task } from './cluster-interface.js'
 import { ConditionObserver } from './condition-observer.js'
-import { hasChecks, hasFaultsWithoutProbes, nothingCheckedMessage } from './detect-experiment-without-checks.js'
 import { DiagnosisRecorder } from './diagnosis-recorder.js'
 import type { ConditionResult } from './expected-condition.js'
 import {
@@ -25,6 +24,7 @@ import {
 } from './experiment.js'
 import { HealthCheck } from './health-check.js'
 import { Measurer } from './measurer.js'
+import { MissTracker } from './miss-tracker.js'
 import { withErrorAsResult } from './omitted-steps.js'
 import { OwnControllers } from './own-controllers.js'
 import { type ExperimentContext, prepare } from './preparation.js'
@@ -34,8 +34,11 @@ import { checkProbeBounds, type ExperimentCheck, type ExperimentReport, isFailed
 import { claimObjects, deleteObjects } from './reuse-dashboard-cluster.js'
 import { type RunHistory, readRunHistory } from './run-history.js'
 import { type SeriesMark, SeriesRecorder } from './series/series-recorder.js'
+import { SpellingCheck } from './spelling/spelling-check.js'
 import { StepExecutor } from './step-executor.js'
 import { doubtsAboutBounds } from './undecided-bounds.js'
+import { doubtsAboutCheck, doubtsAboutOthers } from './undecided-checks.js'
+import { decideVerdict } from './verdict.js'
 import { WorkloadRunner } from './workload/workload-runner.js'
 
 /** How often a host resumes a run. */
@@ -80,6 +83,7 @@ export class ExperimentRun {
   readonly #checks: Map<ExperimentElement, ExperimentCheck>
   readonly #recorder: DiagnosisRecorder | undefined
   readonly #measurer: Measurer
+  readonly #misses: MissTracker
   readonly #series: SeriesRecorder
   readonly #task: Task<void>
   #activity = 'preparing'
@@ -100,17 +104,21 @@ export class ExperimentRun {
     const observer = new ConditionObserver(host, client)
     const probers = experiment.probes.map(probe => new ExperimentProber(host, probe, experiment))
     const workload = experiment.workload && new WorkloadRunner(host, client, experiment.workload)
+    const spelling = new SpellingCheck(host, client, experiment)
+    client.onRead = (holder, items) => spelling.observe(holder, items)
     this.#context = {
       host,
       objects: client,
       observer,
       executor: new StepExecutor(host, client, observer, workload, probers, seed),
       controllers: new OwnControllers(host, client, experiment),
+      spelling,
       probers,
       workload
     }
     this.#recorder = experiment.diagnose ? new DiagnosisRecorder(this.#context) : undefined
-    this.#measurer = new Measurer(host, observer, probers, flattenSteps(experiment.steps))
+    this.#measurer = new Measurer(host, client, observer, probers, flattenSteps(experiment.steps))
+    this.#misses = new MissTracker(host, client, experiment)
     this.#series = new SeriesRecorder(this.#context, experiment.series)
     this.#experiment = experiment
     this.#health = new HealthCheck(host, client)
@@ -210,27 +218,18 @@ export class ExperimentRun {
       ...(this.#startedMs === undefined ? [] : probers.flatMap(prober => prober.warnings(steps, clock)))
     ]
     const { workload, timeline } = this.#checkWorkload()
+    doubts.push(...this.#withholdUndecided(), ...this.#describeUnfiredRules())
     const checks = [...this.checks, ...bounds]
     warnings.push(...(workload?.warnings.map(warning => `workload: ${warning}`) ?? []))
     if (workload?.result === 'unknown') doubts.push(formatProblemAt(this.#experiment, 'workload', workload.summary))
-    // A check that failed is a verdict, even if another has none. A study may compare runs in which a rule never fires.
-    const hasFailed = checks.some(check => check.result === 'failed')
-    const unfired = this.#describeUnfiredRules()
-    if (hasFailed || this.#experiment.isStudy === true) notes.unshift(...unfired)
-    else doubts.push(...unfired)
     const { floods } = executor
     for (const { path, report } of floods.filter(({ report }) => report.isInvalid === true))
       errors.push(formatProblemAt(this.#experiment, path, `no request of this flood succeeded: ${report.lastError}`))
-    if (!hasFailed) errors.push(...doubts)
-    const isPass = errors.length === 0 && !hasFailed
-    const needsCheck = isPass && this.#experiment.isStudy !== true
-    if (needsCheck && bounds.length === 0 && this.#health.count === 0 && !hasChecks(this.#experiment))
-      (hasFaultsWithoutProbes(this.#experiment) ? errors : notes).push(nothingCheckedMessage)
-    const result = errors.length > 0 ? 'error' : hasFailed ? 'failed' : 'passed'
+    const verdict = decideVerdict(this.#experiment, { checks, errors, doubts })
     const tookMs = this.elapsedMs
     const measures = this.#measurer.results(this.#startedMs ?? 0, clock)
     this.report = resolvePrivateText(this.#context.host, {
-      result,
+      ...verdict,
       file,
       question,
       answer,
@@ -249,10 +248,37 @@ export class ExperimentRun {
       ...(timeline && this.#experiment.recordsTimeline === true && { timeline }),
       ...(this.#history && { history: this.#history }),
       ...(crashes.length > 0 && { hasCrashed: true }),
-      notes,
-      warnings,
-      errors
+      notes: [...verdict.notes, ...notes],
+      warnings
     })
+  }
+
+  /** Marks the checks that have no verdict, and returns the reasons. */
+  #withholdUndecided(): string[] {
+    const experiment = this.#experiment
+    const { objects, spelling } = this.#context
+    if (this.#startedMs === undefined) return []
+    const hasSkippedTime = skipsOf(this.#clock()).length > 0
+    const unknownMeasures = this.#measurer.unknown
+    const evidence = {
+      experiment,
+      objects,
+      spelling,
+      misses: this.#misses,
+      unknownMeasures,
+      hasSkippedTime,
+      startedMs: this.#startedMs
+    }
+    const doubts: string[] = []
+    for (const [element, check] of this.#checks) {
+      const isIdle = element === recoveryCheck && this.#health.count === 0
+      const own = isIdle ? [] : doubtsAboutCheck(element, check, evidence)
+      if (own.length > 0) this.#checks.set(element, { ...check, result: 'skipped', excuse: 'undecided' })
+      doubts.push(...own)
+      const mistake = own.length === 0 && check.result === 'failed' ? spelling.findMistake(element) : undefined
+      if (mistake !== undefined) doubts.push(formatProblemAt(experiment, element.path, mistake.text))
+    }
+    return [...doubts, ...doubtsAboutOthers(evidence)]
   }
 
   #marks(): SeriesMark[] {
@@ -265,7 +291,8 @@ export class ExperimentRun {
       path: step.path,
       name: step.name,
       atMs: Math.round(atMs),
-      untilMs: Math.round(untilMs)
+      untilMs: Math.round(untilMs),
+      isFault: step.verb === 'fault'
     }))
   }
 
@@ -276,11 +303,14 @@ export class ExperimentRun {
     const doubts: string[] = []
     for (const [index, probe] of this.#experiment.probes.entries()) {
       const report = reports[index]
-      const reasons = report === undefined ? [] : doubtsAboutBounds(probe, report, isSimulated)
+      const misses = this.#misses.findDoubts({ of: 'calls', call: probe.call })
+      const doubted = report && { ...report, doubts: [...report.doubts, ...misses.map(couldBeWorse)] }
+      const reasons = doubted === undefined ? [] : doubtsAboutBounds(probe, doubted, isSimulated)
       const checks = checkProbeBounds(probe, this.#experiment.lineOf(probe.path), report)
       for (const [position, check] of checks.entries())
         bounds.push((reasons[position] ?? []).length > 0 ? { ...check, result: 'skipped', detail: '' } : check)
-      for (const reason of new Set(reasons.flat())) doubts.push(formatProblemAt(this.#experiment, probe.path, reason))
+      for (const reason of reasons.flat())
+        doubts.push(misses.includes(reason) ? reason : formatProblemAt(this.#experiment, probe.path, reason))
     }
     return { bounds, doubts }
   }
@@ -344,6 +374,8 @@ export class ExperimentRun {
     const recording = this.#recorder && (yield* this.#recorder.follow(() => this.elapsedMs, isFinished))
     if (recording !== undefined) assertions.push(requireSuccess(this.#withCatchUpTimeout(recording)))
     const followers = yield* this.#measurer.start(isFinished)
+    if (flattenSteps(this.#experiment.steps).some(({ verb }) => verb === 'awaitWatchers'))
+      yield* executor.watchers.survey()
     this.#startedMs = host.nowMs()
     const isSkippingTime = (): boolean => executor.clockSteps.isSkipping
     const runState = { startedMs: this.#startedMs, disruptions: executor.disruptions, isFinished, isSkippingTime }
@@ -353,8 +385,11 @@ export class ExperimentRun {
       ...probers.flatMap(prober => [prober.run(runState), prober.trackFaultEnds(runState)]),
       ...(this.#context.workload ? [this.#context.workload.run(isFinished), executor.watchTargets(isFinished)] : []),
       this.#runStepsAndFinalChecks(),
-      this.#series.run(runState)
+      this.#series.run(runState),
+      this.#misses.run(executor.disruptions, isFinished),
+      this.#context.spelling.run(isFinished)
     ])
+    yield* this.#misses.addLater(executor.injections, this.#faults ?? [])
     if (this.#recorder !== undefined) yield* this.#recordCheck(diagnosisCheck, this.#recorder.check(this.#startedMs))
   }
 

@@ -30,7 +30,7 @@ import type { FloodReport } from './report.js'
 import { resolveSelection } from './selected-pods.js'
 import { operateStore } from './store-step.js'
 import type { FaultPeriod } from './timeline.js'
-import { awaitWatchers } from './watchers-step.js'
+import { WatcherSteps } from './watchers-step.js'
 import { askWhy } from './why-step.js'
 import { resolveTargetCommand, runTargetCommand } from './workload/target-command.js'
 import type { WorkloadRunner } from './workload/workload-runner.js'
@@ -38,7 +38,7 @@ import type { WorkloadRunner } from './workload/workload-runner.js'
 /** A `count` step does nothing but measure. */
 type ExecutedStep = Exclude<ActionStep, { verb: 'count' }>
 
-interface Injection {
+export interface Injection {
   readonly description: string
   readonly step: Extract<ActionStep, { verb: 'fault' }>
   readonly atMs: number // The injection time on the host's clock.
@@ -107,6 +107,7 @@ function interferenceIn({ owner }: FaultList): string | undefined {
 export class StepExecutor {
   readonly disruptions: Disruption[] = []
   readonly clockSteps: ClockSteps
+  readonly watchers: WatcherSteps
   /** When the latest step that can change the cluster ended. */
   lastActionMs = Number.NEGATIVE_INFINITY
   /** Says how a fault ended before the experiment meant it to, if one did. This is set by `heal`. */
@@ -133,6 +134,7 @@ export class StepExecutor {
   ) {
     this.#random = seededRandom(seed)
     this.clockSteps = new ClockSteps(host)
+    this.watchers = new WatcherSteps(host, client)
     this.#probers = probers
     this.#workload = workload
     this.#host = host
@@ -237,7 +239,7 @@ export class StepExecutor {
       case 'awaitFailedCalls':
         return yield* this.#awaitFailedCalls(step.count, step.withinMs)
       case 'awaitWatchers':
-        return yield* awaitWatchers(host, this.#client, step)
+        return yield* this.watchers.awaitDelivery(step)
       case 'awaitFailover':
         return yield* this.#awaitFailover(step.withinMs)
       case 'sleep':

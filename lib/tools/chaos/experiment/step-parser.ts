@@ -262,6 +262,7 @@ function readTargetCommand(fields: ConfigReader, index: number, hasWorkload: boo
 
 function readFaultAction(fields: ConfigReader, hasWorkload: boolean): StepAction | undefined {
   const raw = fields.raw('fault')
+  const ignoresMisses = fields.flag('ignoreMisses', false)
   const targets: unknown[] = isMap(raw) && Array.isArray(raw.targets) ? [...raw.targets] : []
   const targetCommands = targets.flatMap((target, index) =>
     isMap(target)
@@ -279,7 +280,7 @@ function readFaultAction(fields: ConfigReader, hasWorkload: boolean): StepAction
     const fault = readFault(targetCommands.length === 0 ? raw : { ...(raw as object), targets })
     if (fault.action === 'kill' && fault.power === true && targetCommands[0]?.hits === 'pod')
       fields.fault('fault.targets[0]', 'a pod has no power of its own: use nodeFrom or nodeOf')
-    return { verb: 'fault', fault, targetCommands }
+    return { verb: 'fault', fault, targetCommands, ...(ignoresMisses && { ignoresMisses }) }
   } catch (error) {
     if (!(error instanceof FaultError)) throw error
     fields.fault(pathInFault(error), error.message)

@@ -10,6 +10,8 @@ interface Figure {
   /** The most extreme values that the figure can have. */
   readonly worse: number
   readonly better: number
+  /** How much the figure changes if the calls of one more millisecond fail. */
+  readonly changePerLostMs: number
   readonly doubts: readonly ProbeDoubt[]
 }
 
@@ -21,10 +23,12 @@ const simulatedLatencyDoubt = couldBeWorse(
 )
 
 /** Whether the bounds give different results between the measured value and the extreme one. */
-function isOpen({ bounds, value, ...limits }: Figure, couldBe: ProbeDoubt['couldBe']): boolean {
+function isOpen(figure: Figure, { couldBe, lostMs }: ProbeDoubt): boolean {
+  const { bounds, value, changePerLostMs } = figure
   if (value === undefined) return false
-  if (isWithin(value, bounds)) return !isWithin(limits[couldBe], bounds)
-  const range = { atLeast: Math.min(value, limits[couldBe]), atMost: Math.max(value, limits[couldBe]) }
+  const extreme = lostMs === undefined ? figure[couldBe] : Math.max(0, value + lostMs * changePerLostMs)
+  if (isWithin(value, bounds)) return !isWithin(extreme, bounds)
+  const range = { atLeast: Math.min(value, extreme), atMost: Math.max(value, extreme) }
   return [bounds.atLeast, bounds.atMost].some(bound => bound !== undefined && isWithin(bound, range))
 }
 
@@ -34,18 +38,27 @@ function isOpen({ bounds, value, ...limits }: Figure, couldBe: ProbeDoubt['could
  */
 export function doubtsAboutBounds(probe: ProbeWithBounds, report: ProbeReport, isSimulated = false): string[][] {
   const doubts = report.calls < callsMin ? [singleCallDoubt, ...report.doubts] : report.doubts
-  const latencyDoubts = isSimulated ? [...doubts, simulatedLatencyDoubt] : doubts
+  // The API's work has a price in the simulator, but that of a container does not.
+  const latencyDoubts = isSimulated && typeof probe.call !== 'string' ? [...doubts, simulatedLatencyDoubt] : doubts
   const figures: Figure[] = [
-    { bounds: probe.answered, value: report.share, worse: 0, better: 1, doubts },
-    { bounds: probe.longestOutageMs, value: report.longestOutageMs, ...durationLimits, doubts },
+    {
+      bounds: probe.answered,
+      value: report.share,
+      worse: 0,
+      better: 1,
+      changePerLostMs: -1 / (report.calls * probe.everyMs),
+      doubts
+    },
+    { bounds: probe.longestOutageMs, value: report.longestOutageMs, ...durationLimits, changePerLostMs: 1, doubts },
     ...probe.latencyMs.map(({ percentile, bounds }) => ({
       bounds,
       value: report.latencyMs?.[percentile],
       ...durationLimits,
+      changePerLostMs: 0,
       doubts: latencyDoubts
     }))
   ]
   return figures
     .filter(({ bounds }) => isBounded(bounds))
-    .map(figure => figure.doubts.filter(({ couldBe }) => isOpen(figure, couldBe)).map(({ text }) => text))
+    .map(figure => figure.doubts.filter(doubt => isOpen(figure, doubt)).map(({ text }) => text))
 }

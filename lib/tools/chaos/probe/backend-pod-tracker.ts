@@ -1,4 +1,4 @@
-// Tracks the pods behind a probed Service on threads, and warns about pod changes whose cost the probe may have missed.
+// Tracks the pods behind a probed Service on threads, and finds the pod changes whose cost the probe may have missed.
 
 import type { Container, Pod, Service } from '../../../kubernetes/kinds/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
@@ -18,8 +18,15 @@ export interface Backend {
 
 const backendsMax = 500
 
-const stoppedWarning =
-  'a pod without a preStop hook was stopped. Calls can fail for up to a second then, even if none did here: add a preStop sleep'
+/** kube-proxy writes its rules at most once a second. */
+const rulesLagMs = 1_000
+
+export const hastyStopsDoubt = (count: number): ProbeDoubt => ({
+  ...couldBeWorse(
+    'a pod without a preStop hook was stopped. Calls can fail for up to a second then, even if none did here: add a preStop sleep'
+  ),
+  lostMs: count * rulesLagMs
+})
 
 /** `alternative` says how to learn when the pod would listen. */
 export const skippedStartupDoubt = (alternative: string): ProbeDoubt =>
@@ -76,10 +83,10 @@ function backendOf({ metadata, spec, status }: Pod, servers: readonly Container[
   }
 }
 
-export function backendWarnings(before: readonly Backend[], after: readonly Backend[]): string[] {
+/** Counts the ready pods without a preStop hook that have been stopped. */
+export function countHastyStops(before: readonly Backend[], after: readonly Backend[]): number {
   const remainingUids = new Set(after.map(({ uid }) => uid))
-  const wasStopped = before.some(({ uid, isReady, hasPreStop }) => isReady && !hasPreStop && !remainingUids.has(uid))
-  return wasStopped ? [stoppedWarning] : []
+  return before.filter(({ uid, isReady, hasPreStop }) => isReady && !hasPreStop && !remainingUids.has(uid)).length
 }
 
 export function backendDoubts(before: readonly Backend[], after: readonly Backend[]): ProbeDoubt[] {

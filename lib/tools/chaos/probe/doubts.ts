@@ -6,6 +6,8 @@ export interface ProbeDoubt {
   readonly couldBe: 'worse' | 'better'
   /** The reason, and what to do. */
   readonly text: string
+  /** If this is present, a real client could only have lost the calls of this much more time. */
+  readonly lostMs?: number
 }
 
 export const couldBeWorse = (text: string): ProbeDoubt => ({ couldBe: 'worse', text })

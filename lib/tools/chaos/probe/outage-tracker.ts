@@ -7,11 +7,11 @@
 
 import { firstNames } from '../../../runtime/std/index.js'
 import { type ProbeCallResult, probeIntervalMs } from './availability-probe.js'
-import { type Backend, backendDoubts, backendWarnings } from './backend-pod-tracker.js'
+import { type Backend, backendDoubts, countHastyStops, hastyStopsDoubt } from './backend-pod-tracker.js'
 import { couldBeWorse, type ProbeDoubt } from './doubts.js'
 import { type FailurePeriod, FailurePeriods, type NumberedOutage } from './failure-periods.js'
 import { type Latency, LatencyHistogram } from './latency-histogram.js'
-import { plainClock, skipsOf, totalAdvanceMs } from './run-clock.js'
+import { type ClockAdvance, plainClock, skipsOf, totalAdvanceMs } from './run-clock.js'
 
 export interface Outage {
   readonly atMs: number
@@ -78,6 +78,7 @@ const recoveryWindowMs = 2_000
 /** The end of a fault is polled, so even an instant fault can seem to last this long. */
 const instantFaultMs = 2 * probeIntervalMs
 const listedMissedFaultsMax = 3
+const skippedTimeDoubt = couldBeWorse('calls may have failed in the time that `clock` skipped: use `wait` instead')
 
 export class OutageTracker {
   #calls = 0
@@ -95,6 +96,7 @@ export class OutageTracker {
   #backends: readonly Backend[] | undefined
   #degraded: ProbeReport['degraded'] = null
   #callsBeforeFailure = 0
+  #hastyStopCount = 0
   #lastCallMs = 0
 
   constructor(everyMs = probeIntervalMs) {
@@ -106,7 +108,8 @@ export class OutageTracker {
   observe({ backends, warnings = [], doubts = [] }: ProbeCallResult): void {
     const before = this.#backends ?? backends ?? []
     const after = backends ?? before
-    for (const warning of [...warnings, ...backendWarnings(before, after)]) this.#warnings.add(warning)
+    for (const warning of warnings) this.#warnings.add(warning)
+    this.#hastyStopCount += countHastyStops(before, after)
     for (const doubt of [...doubts, ...backendDoubts(before, after)]) this.#doubtsByText.set(doubt.text, doubt)
     this.#backends = backends ?? this.#backends
   }
@@ -190,6 +193,10 @@ export class OutageTracker {
     const pausedMs = skips.reduce((sum, { atMs, untilMs }) => sum + untilMs - atMs, 0)
     const expectedCalls = Math.floor((this.#lastCallMs - pausedMs) / this.#intervalMs)
     const doubts = [...this.#doubtsByText.values(), ...this.#missedFaultDoubts()]
+    if (this.#hastyStopCount > 0) doubts.push(hastyStopsDoubt(this.#hastyStopCount))
+    const isFaulty = (skip: ClockAdvance): boolean =>
+      this.#faults.some(({ atMs, untilMs }) => atMs <= skip.atMs && untilMs >= skip.untilMs)
+    if (skips.some(isFaulty) || periods.some(({ uncertainMs }) => uncertainMs > 0)) doubts.push(skippedTimeDoubt)
     if (this.#calls < startedShareMin * expectedCalls)
       doubts.push(couldBeWorse(`only ${this.#calls} of ${expectedCalls} ${skippedCallsText}`))
     return {

@@ -84,10 +84,10 @@ export const pauseWarnings = ({ protocol }: Probe, actions: readonly string[]): 
 
 /**
  * Says that NetworkPolicies are not applied to a probe. Its client has no labels or namespace, so no policy could allow
- * it. A client outside the cluster cannot be a pod, so it only gets a warning.
+ * it.
  */
-export function bypassedPolicyNotes({ via, from }: Probe): Pick<ProbeCallResult, 'warnings' | 'doubts'> {
+export function bypassedPolicyNotes({ via, from }: Probe): Pick<ProbeCallResult, 'doubts'> {
   if (from !== undefined) return {}
-  const text = 'NetworkPolicies do not apply to this probe: to test them, add `from: pod/NAME` to it'
-  return via === undefined ? { doubts: [couldBeWorse(text)] } : { warnings: [text] }
+  const advice = via === undefined ? 'add `from: pod/NAME` to it' : 'replace its `via` by `from: pod/NAME`'
+  return { doubts: [couldBeWorse(`NetworkPolicies do not apply to this probe: to test them, ${advice}`)] }
 }

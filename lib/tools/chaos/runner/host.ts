@@ -5,8 +5,11 @@ import { randomUUID } from 'node:crypto'
 import { constants } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ProcessGroup } from '../../../io/process/node/index.js'
+import { readResource } from '../../../io/resources/node/port.js'
 import { failed, ok } from '../../../kubernetes/client/index.js'
+import { parseVersion, versionedResourceName } from '../../../kubernetes/feature-gates/index.js'
 import type { ClusterStatus } from '../../../kubernetes/health/index.js'
+import { parseSchemas, type Schemas } from '../../../kubernetes/object/index.js'
 import type { ActorInspection, ActorScrape } from '../../../runtime/actor/index.js'
 import { createProcessGuard, shellCommandLine } from '../../../runtime/platform/index.js'
 import type { TracedObject } from '../../../runtime/trace/index.js'
@@ -110,12 +113,13 @@ export async function withHost<R>(options: ClusterControls, use: (host: Experime
 
 function createHost(
   connections: readonly ApiConnection[],
-  { kubeconfig, timeScale, timing }: ClusterStatus,
+  { kubeconfig, kubernetesVersion, timeScale, timing }: ClusterStatus,
   options: ClusterControls
 ): ExperimentHost {
   const { control, advanceClock, directory, headers = {} } = options
   const owner = randomUUID()
   let calls = 0
+  let schemas: Schemas | undefined
   const nextConnection = (): ApiConnection => connections[calls++ % connections.length] as ApiConnection
   const callControl = <V>(method: string, params: object): PendingResult<V> =>
     toPendingResult(control(method, params) as Promise<V>)
@@ -130,6 +134,10 @@ function createHost(
     inspect: address =>
       toPendingResult(control('inspect', { address }).then(reply => (reply as InspectReply).inspection)),
     scrape: names => toPendingResult(control('scrape', { names }).then(reply => (reply as ScrapeReply).scrapes)),
+    schemas: () => {
+      schemas ??= parseSchemas(readResource(versionedResourceName(parseVersion(kubernetesVersion), 'schemas.json')))
+      return schemas
+    },
     storedObjects: storagePrefix =>
       toPendingResult(control('storedObjects', { storagePrefix }).then(reply => (reply as ObjectsReply).objects)),
     request: (call, timeoutMs) => toPendingResult(nextConnection().request({ ...call, headers }, timeoutMs)),
@@ -161,7 +169,7 @@ function createHost(
 function toPendingResult<V>(promise: Promise<V>): PendingResult<V> {
   const result: PendingResult<V> = { done: false, value: undefined }
   promise.then(
-    value => Object.assign(result, { done: true, value }),
+    value => Object.assign(result, { done: true, value, doneAtMs: performance.now() }),
     error => Object.assign(result, { done: true, error: error instanceof Error ? error.message : String(error) })
   )
   return result

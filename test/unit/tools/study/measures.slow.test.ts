@@ -126,3 +126,49 @@ steps:
   const lists = records.filter(({ kind, text }) => kind === 'ask' && /labelSelector=app/.test(text ?? ''))
   t.ok(lists.length > 0 && lists.length <= 6, `${lists.length} lists`)
 })
+
+t.test('a watcher that is paused or restarts is awaited, but not one that stays down', async t => {
+  const measure = async fault => {
+    const { measures } = await run(`
+cluster: { nodes: 2, stores: 1 }
+manifests: [{ apiVersion: v1, kind: Service, metadata: { name: web }, spec: { ports: [{ port: 80 }] } }]
+steps:
+  - wait: 4s
+  - fault: { targets: [worker-1/kube-proxy], ${fault} }
+  - { patch: service/web, with: { metadata: { labels: { version: "2" } } } }
+  - { wait: { watchers: service/web }, measure: time }`)
+    return Math.round(measures.time.value / 1000)
+  }
+  t.equal(await measure('action: pause, for: 3s'), 3)
+  t.equal(await measure('action: kill, for: 3s'), 3)
+  t.equal(await measure('action: kill, stayDown: true'), 0)
+})
+
+t.test('every write is counted although API servers die', async t => {
+  for (const apiservers of [1, 3]) {
+    const { measures } = await run(`
+cluster: { nodes: 0, stores: 1, apiservers: ${apiservers} }
+manifests:
+  - { apiVersion: apps/v1, kind: Deployment, metadata: { name: web }, spec: { replicas: 0, selector: { matchLabels: { app: web } },
+      template: { metadata: { labels: { app: web } }, spec: { schedulerName: none, containers: [{ name: c, image: nginx }] } } } }
+steps:
+  - { name: start, patch: deployment/web, with: { spec: { replicas: 120 } } }
+  - wait: 2s
+  - fault: { action: kill, targets: [control-0/apiserver], for: 2s }
+  - wait: { get: pods, count: 120 }
+  - { count: { writes: pods }, since: start, measure: writes }`)
+    t.equal(measures.writes.value, 120, 'nothing but its creation writes a pod that no scheduler takes')
+  }
+})
+
+t.test('a study has the verdicts of `chaos run`, and a run that only measures has not passed', async t => {
+  const resultOf = text => runSeed(1, read(`cluster: { nodes: 0, stores: 1 }\n${text}`).variants[0]).result
+  const kill = '{ fault: { action: kill, targets: [scheduler] } }'
+  const unfired = '{ fault: { action: api, targets: [scheduler], fail: 500, resource: secrets, for: 1s } }'
+  t.equal(resultOf(`steps: [${unfired}, { expect: { get: namespaces } }]`), 'error')
+  t.equal(resultOf(`steps: [${kill}]`), 'error')
+  t.equal(resultOf(`steps: [${kill}]\nseries: { a: { metric: no_such_metric } }`), 'error')
+  t.equal(resultOf(`steps: [${kill}]\nseries: { a: { get: namespaces } }`), 'measured')
+  t.equal(resultOf(`steps: [${kill}, { count: { get: namespaces }, measure: a }]`), 'measured')
+  t.equal(resultOf(`steps: [${kill}, { expect: { get: namespaces } }]`), 'passed')
+})

@@ -4,8 +4,6 @@
 import type { Resource } from '../../../../kubernetes/client/index.js'
 import type { ApiService } from '../../../../kubernetes/kinds/index.js'
 import { kabukiGroup, names } from '../../../../kubernetes/names/index.js'
-import { matchesLabels, parseLabelSelector } from '../../../../kubernetes/object/index.js'
-import type { TracedObject } from '../../../../runtime/trace/index.js'
 import type { ExperimentApiClient } from '../api-client.js'
 import { awaitResult, type ExperimentHost, ExperimentRunError, type Task } from '../cluster-interface.js'
 import type { ConditionObserver } from '../condition-observer.js'
@@ -15,6 +13,7 @@ import {
   type ExperimentCondition,
   type ObjectSelection
 } from '../expected-condition.js'
+import { selectionMatcherOf, storagePrefixOf } from '../stored-objects.js'
 
 export interface CounterContext {
   readonly host: ExperimentHost
@@ -24,11 +23,6 @@ export interface CounterContext {
 
 const isComputed = ({ group, plural }: Resource): boolean =>
   group === kabukiGroup || group.endsWith('metrics.k8s.io') || (group === '' && plural === 'componentstatuses')
-
-function storagePrefixOf({ group, plural }: Resource): string {
-  const builtIn = Object.values(names).find(row => row.group === group && row.plural === plural)
-  return builtIn?.storagePrefix ?? `${group}/${plural}`
-}
 
 /** Returns null while the store cannot be read. Throws an `ExperimentRunError` if there is nothing to count. */
 export function* countItems(context: CounterContext, condition: ExperimentCondition): Task<number | null> {
@@ -47,13 +41,7 @@ function* readStored({ host, objects }: CounterContext, selection: ObjectSelecti
   const stored = yield* awaitResult(host.storedObjects(storagePrefixOf(resource)))
   if (stored?.length === 0 && (yield* isAggregated(host, resource)))
     throw new ExperimentRunError(`${resource.plural} belong to an aggregated API, so they cannot be counted`)
-  const selector = parseLabelSelector(selection.selector)
-  const isSelected = ({ metadata: { name, namespace, labels } }: TracedObject): boolean =>
-    (!resource.namespaced || namespace === selection.namespace) &&
-    (selection.name ?? name) === name &&
-    selector.ok &&
-    matchesLabels(selector.selector, labels as Readonly<Record<string, string>> | undefined)
-  return stored?.filter(isSelected)
+  return stored?.filter(selectionMatcherOf(resource, selection))
 }
 
 function* isAggregated(host: ExperimentHost, { group }: Resource): Task<boolean> {

@@ -6,6 +6,7 @@
 import { awaitResult, ExperimentRunError, type Task } from '../cluster-interface.js'
 import type { ExperimentCondition } from '../expected-condition.js'
 import type { Series } from '../experiment.js'
+import type { SpellingCheck } from '../spelling/spelling-check.js'
 import { MetricReader, type SeriesUnit } from './metric-reader.js'
 import { type CounterContext, countItems } from './object-counter.js'
 import { PointRecorder, type Points, sampleEveryMs } from './points.js'
@@ -23,6 +24,7 @@ export interface SeriesMark {
   readonly name: string
   readonly atMs: number
   readonly untilMs: number
+  readonly isFault: boolean
 }
 
 interface RunState {
@@ -31,8 +33,12 @@ interface RunState {
   isSkippingTime(): boolean
 }
 
+interface RecorderContext extends CounterContext {
+  readonly spelling: SpellingCheck
+}
+
 interface Recording {
-  readonly name: string
+  readonly series: Series
   readonly recorder: PointRecorder
   readonly source: MetricReader | ExperimentCondition
   /** Why the last count has failed. */
@@ -40,17 +46,17 @@ interface Recording {
 }
 
 export class SeriesRecorder {
-  readonly #context: CounterContext
+  readonly #context: RecorderContext
   readonly #recordings: readonly Recording[]
   readonly #readers: readonly MetricReader[]
   /** The scrapes are read in order, although a later one can return sooner on threads. */
   #scrapesRead = 0
   #scrapesBegun = 0
 
-  constructor(context: CounterContext, series: readonly Series[]) {
+  constructor(context: RecorderContext, series: readonly Series[]) {
     this.#context = context
     this.#recordings = series.map(each => ({
-      name: each.name,
+      series: each,
       recorder: new PointRecorder(),
       source: 'metric' in each ? new MetricReader(each) : each.condition
     }))
@@ -79,25 +85,30 @@ export class SeriesRecorder {
   }
 
   get results(): SeriesResult[] {
-    return this.#recordings.map(({ name, recorder, source }) => {
+    return this.#recordings.map(recording => {
+      const { series, recorder, source } = recording
       const { everyMs, values } = recorder.points
-      if (!(source instanceof MetricReader)) return { name, unit: 'count', everyMs, values }
-      const isMistaken = source.findMistake() !== undefined
-      return { name, unit: source.unit, everyMs, values: isMistaken ? values.map(() => null) : values }
+      const unit = source instanceof MetricReader ? source.unit : 'count'
+      const isMistaken = this.#findMistake(recording) !== undefined
+      return { name: series.name, unit, everyMs, values: isMistaken ? values.map(() => null) : values }
     })
   }
 
   get warnings(): string[] {
-    return this.#recordings.flatMap(({ name, recorder, source, error }) => {
-      const { values } = recorder.points
-      if (values.length === 0) return []
-      const isMetric = source instanceof MetricReader
-      const mistake = isMetric ? source.findMistake() : error
-      if (mistake !== undefined && (isMetric || values.every(value => value === null)))
-        return `the series "${name}" is empty, because ${mistake}`
-      const unmatched = isMetric ? source.findUnmatched() : undefined
-      return unmatched === undefined ? [] : `the series "${name}" counted nothing, because ${unmatched}`
+    return this.#recordings.flatMap(recording => {
+      const { series, recorder, source } = recording
+      if (recorder.points.values.length === 0) return []
+      const mistake = this.#findMistake(recording)
+      if (mistake !== undefined) return `the series "${series.name}" is empty, because ${mistake}`
+      const unmatched = source instanceof MetricReader ? source.findUnmatched() : undefined
+      return unmatched === undefined ? [] : `the series "${series.name}" counted nothing, because ${unmatched}`
     })
+  }
+
+  #findMistake({ series, recorder, source, error }: Recording): string | undefined {
+    if (source instanceof MetricReader) return source.findMistake()
+    const isEmpty = recorder.points.values.every(value => value === null)
+    return (isEmpty ? error : undefined) ?? this.#context.spelling.findMistake(series)?.text
   }
 
   /** `atMs` is the whole second to which the values belong. */

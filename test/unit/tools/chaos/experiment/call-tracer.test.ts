@@ -17,12 +17,12 @@ function trace(steps: readonly object[]) {
   const records = []
   let nowMs = 0
   let onPod = (_pod: object): void => {}
-  const followPods = listener => {
+  const followStored = (_prefix, listener) => {
     onPod = listener
     return [podOf('a', '10.0.0.1')]
   }
   const tracer = new CallTracer(
-    { nowMs: () => nowMs, trace: record => records.push(record), followPods },
+    { nowMs: () => nowMs, trace: record => records.push(record), followStored },
     { name: 'web', everyMs: 100 }
   )
   for (const step of steps) {

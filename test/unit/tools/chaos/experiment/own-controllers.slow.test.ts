@@ -48,7 +48,7 @@ eventually: [{ get: configmap/second }]`
   })
 
 t.test('a controller may do only what its rules allow, and the report says why it fails', async t => {
-  const text = `${head}\nsteps: [{ expect: { get: configmap/first, count: 0 }, for: 1s }]`
+  const text = `${head}\nsteps: [{ expect: { get: configmap/first, count: 0, allowUnseen: true }, for: 1s }]`
   const { result, warnings } = await run(write(t, text, controllerWith('rules: []')))
   t.equal(result, 'passed')
   t.match(warnings[1], /x.yaml:3: controllers\[0\]: .*kabuki:controller-sites.* cannot patch/)

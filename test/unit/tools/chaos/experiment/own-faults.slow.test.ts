@@ -12,7 +12,11 @@ const hold = { action: 'api', targets: [], user: 'system:node:worker-1', hold: '
 
 /** A user injects `before` ahead of the run, and `during` while the run is in the step `meanwhile`. */
 function run(steps, { before = [], during = [] }) {
-  const document = { cluster: { nodes: 2, stores: 1 }, probes: [{ call: 'api/read' }], steps }
+  const document = {
+    cluster: { nodes: 2, stores: 1 },
+    probes: [{ call: 'api/read', answered: { atLeast: '1%' } }],
+    steps
+  }
   const experiment = readExperiment('x.yaml', JSON.stringify(document), () => '')
   const host = new SimulatedHost(experiment, { cast: clusterActors, seed: 1 })
   const inject = fault => {

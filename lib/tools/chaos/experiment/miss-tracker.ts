@@ -1,0 +1,139 @@
+// Finds the pods that the faults of a run have missed, and says which checks have no verdict because of them.
+
+import { type FaultMiss, type FaultRecord, podPlaceMatcher, type RuntimeName } from '../../../faults/index.js'
+import type { Pod, Service } from '../../../kubernetes/kinds/index.js'
+import { names } from '../../../kubernetes/names/index.js'
+import { matchesLabels, selectorOfMap } from '../../../kubernetes/object/index.js'
+import { workloadClientLabel } from '../clients/index.js'
+import { type ExperimentApiClient, selectAll } from './api-client.js'
+import { awaitResult, type ExperimentHost, type Imitation, type Task } from './cluster-interface.js'
+import { type Experiment, formatProblemAt, manifestsOf } from './experiment.js'
+import { findImitations } from './imitated-pods.js'
+import { isWebhookConfiguration } from './installer.js'
+import { couldChange, type MissedPod, type Observed } from './missed-checks.js'
+import type { Injection } from './step-executor.js'
+import { storagePrefixOf } from './stored-objects.js'
+
+interface TrackedMiss {
+  readonly injection: Injection
+  readonly miss: FaultMiss
+  /** The keys are UIDs. This is undefined if the pods could not be read. */
+  pods: Map<unknown, MissedPod> | undefined
+}
+
+const readEveryMs = 1_000
+const realRuntimes: readonly RuntimeName[] = ['runc', 'module', 'program']
+
+export class MissTracker {
+  readonly #host: ExperimentHost
+  readonly #client: ExperimentApiClient
+  readonly #experiment: Experiment
+  readonly #tracked: TrackedMiss[] = []
+
+  constructor(host: ExperimentHost, client: ExperimentApiClient, experiment: Experiment) {
+    this.#host = host
+    this.#client = client
+    this.#experiment = experiment
+  }
+
+  /** Reads the pods when a fault with a miss begins, and once a second while it is active, because pods move. */
+  *run(
+    disruptions: readonly { readonly response?: Injection['response'] }[],
+    isFinished: () => boolean
+  ): Task<boolean> {
+    let active: TrackedMiss[] = []
+    let seenCount = 0
+    for (let dueMs = 0; !isFinished() || seenCount < disruptions.length; yield) {
+      for (; seenCount < disruptions.length && disruptions[seenCount]?.response?.done !== false; seenCount++) {
+        const injection = disruptions[seenCount] as Injection
+        const added = this.#track(injection, injection.response?.value?.misses)
+        yield* this.#findPods(added)
+        active.push(...added)
+      }
+      if (active.length === 0 || this.#host.nowMs() < dueMs) continue
+      const { faults } = yield* awaitResult(this.#host.faults())
+      active = active.filter(({ injection }) => faults.some(({ id }) => id === injection.response.value?.id))
+      yield* this.#findPods(active)
+      dueMs = this.#host.nowMs() + readEveryMs
+    }
+    return true
+  }
+
+  /** Adds the misses that the cluster found while a fault was active. */
+  *addLater(injections: readonly Injection[], ended: readonly FaultRecord[]): Task<void> {
+    const added = injections.flatMap(injection =>
+      this.#track(injection, ended.findLast(({ id }) => id === injection.response.value?.id)?.misses)
+    )
+    yield* this.#findPods(added)
+  }
+
+  /** Returns why a check that ended at this time on the host's clock has no verdict. */
+  findDoubts(observed: Observed, endedMs = Number.POSITIVE_INFINITY): string[] {
+    if (this.#tracked.length === 0) return []
+    const hasWebhooks = manifestsOf(this.#experiment).some(isWebhookConfiguration)
+    const context = { isSimulator: this.#host.name === 'simulator', hasWebhooks }
+    return this.#tracked
+      .filter(({ injection }) => injection.atMs < endedMs + 1)
+      .filter(({ miss, pods }) => couldChange(miss, pods && [...pods.values()], observed, context))
+      .map(({ injection: { step }, miss }) =>
+        formatProblemAt(
+          this.#experiment,
+          step.path,
+          `${miss.text}. That could have changed a check: change the fault, or add \`ignoreMisses: true\` to its step`
+        )
+      )
+  }
+
+  #track(injection: Injection, misses: readonly FaultMiss[] = []): TrackedMiss[] {
+    if (injection.step.ignoresMisses === true) return []
+    const isTracked = ({ text }: FaultMiss): boolean =>
+      this.#tracked.some(tracked => tracked.injection === injection && tracked.miss.text === text)
+    const added = misses.filter(miss => !isTracked(miss)).map(miss => ({ injection, miss, pods: new Map() }))
+    this.#tracked.push(...added)
+    return added
+  }
+
+  *#findPods(misses: readonly TrackedMiss[]): Task<void> {
+    const ofPods = misses.filter(({ miss }) => miss.places.length > 0)
+    if (ofPods.length === 0) return
+    const pods = yield* this.#read<Pod>(names.pods)
+    const services = yield* this.#read<Service>(names.services)
+    for (const tracked of ofPods) {
+      if (pods === undefined || services === undefined) tracked.pods = undefined
+      else yield* this.#addPods(tracked, pods, services)
+    }
+  }
+
+  *#addPods({ miss, pods: known }: TrackedMiss, pods: readonly Pod[], services: readonly Service[]): Task<void> {
+    const isPlaced = podPlaceMatcher(miss.places)
+    const isMissed = ({ metadata: { name = '', namespace = '', labels = {} }, spec, status }: Pod): boolean =>
+      status?.phase !== 'Succeeded' &&
+      !(workloadClientLabel in labels) &&
+      isPlaced({ name, namespace, labels, node: spec.nodeName ?? '' })
+    const added = pods.filter(pod => known?.has(pod.metadata.uid) === false && isMissed(pod))
+    if (added.length === 0) return
+    for (const [pod, imitations] of yield* findImitations(this.#host, added)) {
+      if (!imitations.some(imitation => isOfRuntimes(imitation, miss))) continue
+      known?.set(pod.metadata.uid, { pod, imitations, services: servicesOf(pod, services) })
+    }
+  }
+
+  /** The store can be read while the API is down, but an external etcd only through the API. */
+  *#read<T>(kind: (typeof names)['pods']): Task<readonly T[] | undefined> {
+    const stored = this.#host.storedObjects(storagePrefixOf(kind))
+    while (!stored.done) yield
+    if (stored.value !== undefined) return stored.value as readonly T[]
+    const list = yield* this.#client.list(selectAll(kind.plural))
+    return list.ok ? (list.value.items as readonly T[]) : undefined
+  }
+}
+
+const isOfRuntimes = (imitation: Imitation | null, { runtimes }: FaultMiss): boolean =>
+  runtimes?.some(runtime => (imitation === null ? realRuntimes.includes(runtime) : runtime === imitation)) ?? true
+
+/** A Service without a selector may lead to any pod. */
+const servicesOf = ({ metadata }: Pod, services: readonly Service[]): string[] =>
+  services
+    .filter(service => service.metadata.namespace === metadata.namespace)
+    .filter(({ spec }) => matchesLabels(selectorOfMap(spec.selector), metadata.labels))
+    .map(service => service.metadata.name ?? '')
