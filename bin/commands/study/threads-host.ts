@@ -7,7 +7,7 @@ import { quoteShellArg } from '../../../lib/hosts/threads/index.js'
 import { ignoreFolder, makeStateFolder } from '../../../lib/runtime/platform/index.js'
 import type { StartOptions } from '../../../lib/testing/index.js'
 import { type ExperimentCheck, experimentName, rejectHostAccess } from '../../../lib/tools/chaos/experiment/index.js'
-import { controlsOf, runOnThreads, type TargetCluster } from '../../../lib/tools/chaos/runner/index.js'
+import { controlsOf, runAndJudge, type TargetCluster } from '../../../lib/tools/chaos/runner/index.js'
 import {
   describeActivity,
   type RunProgress,
@@ -84,7 +84,12 @@ class ThreadsHost implements StudyHost {
       const onProgress = (activity: string, checks: readonly ExperimentCheck[]): void =>
         listener({ activity: describeActivity(activity, checks) })
       const options = { ...controlsOf(target, this.#signal), directory, seed, onProgress }
-      const report = await runOnThreads(experiment, options)
+      const report = await runAndJudge(experiment, target, {
+        ...options,
+        acceptedIds: [],
+        replay: '',
+        folder: undefined
+      })
       const crashes = (await target.call({ method: 'crashes', params: {} })) as Crashes
       const summary =
         crashes.count > 0

@@ -13,13 +13,14 @@ export {
   distributionIn,
   fieldNamesOf,
   formatStatistic,
+  hasPassed,
   type Plotted,
   type PlottedSeries,
   plottedMeasures,
   plottedSeries
 } from './measure-values.js'
 export { describeActivity, type RunProgress } from './run-progress.js'
-export { type RunSummary, summarizeCrash, summarizeRun } from './run-summary.js'
+export { isVerdict, type RunSummary, summarizeCrash, summarizeRun } from './run-summary.js'
 export { holdsSecrets } from './secret-values.js'
 export {
   firstSeedOf,

@@ -132,8 +132,8 @@ function restoreRuns(variant: VariantReport): RunSummary[] {
   }
   for (const [name, { unit, runs: recorded }] of Object.entries(variant.series))
     for (const { seed, ...points } of recorded) bySeed.get(seed)?.series.push({ name, unit, ...points })
-  for (const { path, name, runs: marked } of variant.marks)
-    for (const { seed, ...times } of marked) bySeed.get(seed)?.marks.push({ path, name, ...times })
+  for (const { path, name, isFault, runs: marked } of variant.marks)
+    for (const { seed, ...times } of marked) bySeed.get(seed)?.marks.push({ path, name, isFault, ...times })
   for (const { name, detail, seeds } of variant.failures)
     for (const seed of seeds) bySeed.get(seed)?.failures.push({ name, detail })
   for (const { text, count, seed } of variant.warnings)

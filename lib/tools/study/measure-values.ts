@@ -95,6 +95,10 @@ export function describeMissing({ timedOut, notReached, withoutVerdict, values }
   return clauses.length === 0 ? '' : `of ${values.length + withoutVerdict} runs, ${clauses.join(' and ')}`
 }
 
+/** Whether a check has passed. It is false if the study checks nothing, or was interrupted before any run ended. */
+export const hasPassed = (variants: readonly VariantReport[]): boolean =>
+  variants.some(({ results }) => results.includes('passed'))
+
 /** Returns the study's question, or the two sides that it compares. */
 export function describeStudy({ question, sides }: StudyReport): string[] {
   if (sides !== undefined) return [`A is ${sides.A}.`, `B is ${sides.B}.`]

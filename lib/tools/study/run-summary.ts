@@ -7,10 +7,11 @@ import type {
   SeriesMark,
   SeriesResult
 } from '../chaos/experiment/index.js'
+import type { VariantReport } from './report/index.js'
 
 export interface RunSummary {
   readonly seed: number
-  readonly result: ExperimentReport['result']
+  readonly result: VariantReport['results'][number]
   readonly measures: readonly MeasureResult[]
   readonly series?: readonly SeriesResult[]
   readonly marks?: readonly SeriesMark[]
@@ -33,22 +34,39 @@ export interface Failure {
 const marksMax = 30
 const incompleteHistoryError = 'the run made more changes than its history holds, so it cannot be compared: shorten it'
 
+const noVerdictPrefix = 'the run had no verdict: '
+
+/** Whether the name of a failure is that of a check, rather than the reason why a run has no verdict. */
+export const isVerdict = (name: string): boolean => !name.startsWith(noVerdictPrefix)
+
 /** Runs with different causes are different kinds of failure. */
 const noVerdictFailure = (cause: string): Failure => ({
-  name: `the run had no verdict: ${cause.split('\n')[0]}`,
+  name: noVerdictPrefix + cause.split('\n')[0],
   detail: cause
 })
 
+const hasValues = ({ measures = [], series = [], history }: ExperimentReport): boolean =>
+  measures.length > 0 || series.some(({ values }) => values.some(value => value !== null)) || history !== undefined
+
+const resultOf = ({ result, isUnchecked }: ExperimentReport): RunSummary['result'] =>
+  isUnchecked === true ? 'measured' : result
+
 export function summarizeRun(report: ExperimentReport): RunSummary {
   const { seed, measures = [], checks, warnings, history, series, marks = [] } = report
-  const errors = history?.isComplete === false ? [...report.errors, incompleteHistoryError] : report.errors
-  const result = errors.length > 0 ? 'error' : report.result
+  const isMeasured = report.isUnchecked === true && hasValues(report)
+  const errors = [
+    ...(isMeasured ? [] : report.errors),
+    ...(history?.isComplete === false ? [incompleteHistoryError] : [])
+  ]
+  const result = errors.length > 0 ? 'error' : resultOf(report)
   const failures = checks
-    .filter(check => check.result === 'failed')
+    .filter(check => check.result === 'failed' && check.excuse === undefined)
     .map(({ name, line, detail }) => ({ name: `line ${line}: ${name}`, detail }))
   if (errors.length > 0) failures.push(noVerdictFailure(errors.join('\n')))
   const isRejected =
-    errors.length > 0 && report.hasCrashed !== true && checks.every(check => check.result === 'skipped')
+    errors.length > 0 &&
+    report.hasCrashed !== true &&
+    checks.every(check => check.result === 'skipped' && check.excuse === undefined)
   const probes = report.probes.map(({ name, share, longestOutageMs }) => ({ name, share, longestOutageMs }))
   const recorded = series && { series, marks: marks.slice(0, marksMax) }
   return { seed, result, measures, ...recorded, failures, warnings, isRejected, probes, history }

@@ -3,6 +3,7 @@
 import { pointsMax, resample, roundPoint, type SeriesMark, sampleEveryMs } from '../chaos/experiment/index.js'
 import type { MarkReport, SeriesReport } from './report/index.js'
 import type { RunSummary } from './run-summary.js'
+import { alignPoints } from './series-alignment.js'
 import { exactQuantileOf, type Value } from './statistics.js'
 
 const studyPointsMax = 5_000_000
@@ -14,12 +15,16 @@ export const recordedRunsMax = (variantCount: number, seriesCount: number): numb
 
 export const withoutSeries = ({ series: _, marks: __, ...run }: RunSummary): RunSummary => run
 
-export function reportSeries(summaries: readonly RunSummary[], name: string): SeriesReport {
-  const runs = summaries.flatMap(({ seed, series = [] }) =>
-    series.filter(each => each.name === name).map(each => ({ ...each, seed }))
+export function reportSeries(
+  summaries: readonly RunSummary[],
+  name: string,
+  axis: readonly MarkReport[]
+): SeriesReport {
+  const runs = summaries.flatMap(({ seed, series = [], marks = [] }) =>
+    series.filter(each => each.name === name).map(each => ({ ...each, seed, marks }))
   )
   const everyMs = Math.max(sampleEveryMs, ...runs.map(run => run.everyMs))
-  const rows = runs.map(run => resample(run, everyMs).values)
+  const rows = runs.map(run => alignPoints(resample(run, everyMs), run.marks, axis))
   const length = Math.max(0, ...rows.map(row => row.length))
   const columns = Array.from({ length }, (_, index) => rows.flatMap(row => row[index] ?? []))
   const quantilesAt = (share: number): Value[] =>
@@ -43,16 +48,14 @@ export function reportMarks(summaries: readonly RunSummary[]): MarkReport[] {
       byPath.set(mark.path, runs)
     }
   const reports = [...byPath].map(([path, runs]): MarkReport => {
-    const medianOf = (field: 'atMs' | 'untilMs'): number =>
-      exactQuantileOf(
-        runs.map(run => run[field]),
-        0.5
-      ) ?? 0
+    const medianOf = (values: readonly number[]): number => exactQuantileOf(values, 0.5) ?? 0
+    const atMs = medianOf(runs.map(run => run.atMs))
     return {
       path,
       name: runs[0]?.name ?? '',
-      atMs: medianOf('atMs'),
-      untilMs: medianOf('untilMs'),
+      isFault: runs[0]?.isFault === true,
+      atMs,
+      untilMs: atMs + medianOf(runs.map(run => run.untilMs - run.atMs)),
       runs: runs.map(({ seed, atMs, untilMs }) => ({ seed, atMs, untilMs }))
     }
   })

@@ -13,12 +13,14 @@ import {
   fieldNamesOf,
   formatStatistic,
   formatValue,
+  hasPassed,
   type Plotted,
   type PlottedSeries,
   plottedMeasures,
   plottedSeries
 } from './measure-values.js'
 import type { Distribution, Statistic, StudyReport, VariantReport } from './report/index.js'
+import { isVerdict } from './run-summary.js'
 import { histogramOf } from './statistics.js'
 import { statisticOf, statistics } from './variant-report.js'
 
@@ -147,14 +149,14 @@ function describeExample(name: string, detail: string, seed: number): string {
 
 function checkLines({ variants }: StudyReport, hasOtherResults: boolean, wrap: Wrap): string[] {
   if (variants.every(({ failures }) => failures.length === 0))
-    return hasOtherResults ? [] : ['No check failed in any run.']
+    return hasOtherResults || !hasPassed(variants) ? [] : ['No check failed in any run.']
   return variants.flatMap(variant => {
     const count = variant.seeds.length
     const passed = variant.results.filter(result => result === 'passed').length
     return [
       ...wrap(`${prefixOf(variant)}${passed} of ${count} runs passed.`),
       ...variant.failures.flatMap(({ name, detail, seeds, seed, command }) => [
-        ...wrap(`Failed in ${seeds.length} of ${count}: ${name}`, '  '),
+        ...wrap(`${isVerdict(name) ? 'Failed in' : 'In'} ${seeds.length} of ${count}: ${name}`, '  '),
         ...wrap(describeExample(name, detail, seed), '    '),
         ...commandLines(command).map(line => `  ${line}`)
       ])

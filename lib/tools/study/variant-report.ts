@@ -42,6 +42,7 @@ export function reportVariant(
 ): VariantReport {
   const referenceOf = ({ seed }: RunSummary): RunReference => ({ seed, command: commandOf(seed) })
   const recorded = runs.filter(({ result, series }) => result !== 'error' && series !== undefined)
+  const marks = reportMarks(recorded)
   return {
     ...head,
     seeds: runs.map(({ seed }) => seed),
@@ -49,8 +50,8 @@ export function reportVariant(
     measures: Object.fromEntries(
       measures.map(({ name, unit }) => [name, distributionOf(runs, name, unit, referenceOf)])
     ),
-    series: Object.fromEntries(seriesNames.map(name => [name, reportSeries(recorded, name)])),
-    marks: reportMarks(recorded),
+    series: Object.fromEntries(seriesNames.map(name => [name, reportSeries(recorded, name, marks)])),
+    marks,
     failures: failuresOf(runs, referenceOf),
     warnings: countWarnings(runs)
   }

@@ -99,9 +99,11 @@ function laterLines(differences: readonly Difference[], width: number): string[]
 function endingLines({ endings, lastedMs }: Comparison, variants: BySide<VariantReport>, width: number): string[] {
   const passed = ({ results }: VariantReport): string =>
     `${results.filter(result => result === 'passed').length} of ${formatCount(results.length, 'run')}`
+  const passes: Row = ['passed', passed(variants.A), passed(variants.B)]
+  const isChecked = [variants.A, variants.B].some(({ results }) => !results.includes('measured'))
   const rows: Row[] = [
     ...endings.slice(0, endingsMax).map(({ subject, A, B }): Row => [subject, A, B]),
-    ['passed', passed(variants.A), passed(variants.B)],
+    ...(isChecked ? [passes] : []),
     ['median length', formatTime(lastedMs.A), formatTime(lastedMs.B)]
   ]
   return [

@@ -6,7 +6,16 @@ import { parseHTML } from 'linkedom'
 import { truncateToWidth } from '../../../runtime/std/index.js'
 
 /** These are Okabe and Ito's colours, which colour-blind readers can tell apart. */
-export const colors = ['#0072b2', '#d55e00', '#009e73', '#cc79a7', '#e69f00', '#56b4e9', '#000000', '#999999'] as const
+export const colors = [
+  '#0072b2',
+  '#d55e00',
+  '#009e73',
+  '#cc79a7',
+  '#e69f00',
+  '#56b4e9',
+  'currentColor',
+  '#999999'
+] as const
 /** This many characters fit along an axis. */
 export const labelLengthMax = 44
 

@@ -11,6 +11,8 @@ import {
   failureRatesOf,
   fieldNamesOf,
   formatStatistic,
+  hasPassed,
+  isVerdict,
   type Plotted,
   type PlottedSeries,
   plottedMeasures,
@@ -22,26 +24,33 @@ import { type Figure, plotAgainstField, plotDistributions, plotFailureRates } fr
 import { plotSeries } from './series-plots.js'
 
 const style = `
-body { font: 15px/1.5 system-ui, sans-serif; color: #1a1a1a; background: white; max-width: 1100px; margin: 2rem auto; padding: 0 1rem; overflow-wrap: anywhere }
+:root { color-scheme: light dark; --background: light-dark(white, #16181c); --rule: light-dark(#ddd, #3a3f47) }
+body { font: 15px/1.5 system-ui, sans-serif; color: light-dark(#1a1a1a, #e6e6e6); background: var(--background); max-width: 1100px; margin: 2rem auto; padding: 0 1rem; overflow-wrap: anywhere }
 h1 { font-size: 1.6rem; line-height: 1.25; margin-bottom: 0 }
 h2 { font-size: 1.2rem; margin: 2rem 0 0.5rem }
 .figures { display: flex; flex-wrap: wrap; gap: 1rem 2rem }
 figure { margin: 0; width: 344px; max-width: 100%; break-inside: avoid }
-figure > svg { width: 100% }
+figure > svg { width: 100%; --plot-background: var(--background) }
 .large figure { width: 440px }
 h3 { font-size: 14px; margin: 0 }
 .marks { list-style: none; padding: 0; margin: 0 }
 .marks b { color: #d55e00 }
-.table { overflow-x: auto; white-space: nowrap }
-figcaption, .note { color: #555; font-size: 13px }
+.table { overflow-x: auto }
+figcaption, .note { color: light-dark(#555, #a8adb5); font-size: 13px }
 .legend { font-size: 13px; display: flex; flex-wrap: wrap; gap: 0 1rem; margin-top: 0.4rem }
 .legend svg { margin-right: 0.3rem; vertical-align: middle }
 table { border-collapse: collapse; margin: 1rem 0; font-variant-numeric: tabular-nums }
-th, td { padding: 0.15rem 0.8rem; text-align: right; border-bottom: 1px solid #ddd }
+th, td { padding: 0.15rem 0.8rem; text-align: right; border-bottom: 1px solid var(--rule); overflow-wrap: normal }
 pre { font-size: 13px; overflow-x: auto }
 code { font-size: 13px; overflow-wrap: anywhere }
 .warning { border-left: 3px solid #e69f00; padding-left: 0.7rem }
-@media (max-width: 480px) { th, td { padding: 0.15rem 0.35rem; font-size: 13px } }
+@media (max-width: 480px) {
+  table, tbody { display: block; width: 100% }
+  tr { display: grid; grid-template-columns: repeat(auto-fill, minmax(4.2rem, 1fr)); padding: 0.3rem 0; border-bottom: 1px solid var(--rule) }
+  tr:first-child { display: none }
+  td { padding: 0.1rem 0.3rem 0.1rem 0; border: 0; text-align: left; overflow-wrap: anywhere }
+  td::before { content: attr(data-label); display: block; font-size: 12px; color: light-dark(#555, #a8adb5) }
+}
 @media print { details { display: none } }`
 
 const comparisonWidth = 120
@@ -107,7 +116,8 @@ function seriesHtml(plotted: PlottedSeries, fields: readonly string[]): string {
     const caption = `<figcaption><ul class="marks">${items.join('')}</ul>${scope}</figcaption>`
     return `<figure>${headingHtml(label.join(', '))}${plotSeries(plotted, series, marks)}${caption}</figure>`
   })
-  const note = 'The line is the median, and the band holds 80% of the runs. Faults and other changes are orange.'
+  const note =
+    'The line is the median, and the band holds 80% of the runs. The runs are aligned at the orange faults and other changes.'
   return `<section>${title}<p class="note">${note}</p><div class="figures">${figures.join('')}</div></section>`
 }
 
@@ -136,9 +146,12 @@ function figureHtml({ svg, legend }: Figure, fields: readonly string[], caption:
 }
 
 function tableHtml(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const rowHtml = (cells: readonly string[], tag: string): string =>
-    `<tr>${cells.map(cell => `<${tag}>${escapeHtml(cell)}</${tag}>`).join('')}</tr>`
-  return `<div class="table"><table>${rowHtml(head, 'th')}${rows.map(row => rowHtml(row, 'td')).join('')}</table></div>`
+  // On a phone, each row wraps, and each cell shows the name of its column.
+  const cellHtml = (cell: string, column: number): string =>
+    `<td data-label="${escapeHtml(head[column] ?? '')}">${escapeHtml(cell)}</td>`
+  const headRow = `<tr>${head.map(name => `<th>${escapeHtml(name)}</th>`).join('')}</tr>`
+  const bodyRows = rows.map(row => `<tr>${row.map(cellHtml).join('')}</tr>`)
+  return `<div class="table"><table>${headRow}${bodyRows.join('')}</table></div>`
 }
 
 const runHtml = (label: string, run: RunReference | undefined): string =>
@@ -149,10 +162,10 @@ const runHtml = (label: string, run: RunReference | undefined): string =>
 function checksHtml(report: StudyReport): string {
   const items = report.variants.flatMap(variant =>
     variant.failures.map(failure => {
-      const count = `failed in ${failure.seeds.length} of ${variant.seeds.length} runs`
+      const count = `${isVerdict(failure.name) ? 'failed in' : 'in'} ${failure.seeds.length} of ${variant.seeds.length} runs`
       return runHtml([...assignedTextsOf(variant), `${failure.name} ${count}`].join(', '), failure)
     })
   )
-  if (items.length === 0) return '<p>No check failed in any run.</p>'
+  if (items.length === 0) return hasPassed(report.variants) ? '<p>No check failed in any run.</p>' : ''
   return `<h2>Failures</h2>${failureRatesHtml(report)}<ul>${items.join('')}</ul>`
 }

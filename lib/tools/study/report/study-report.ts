@@ -34,8 +34,8 @@ export interface VariantReport {
   readonly firstSeed: number
   /** The seed and the result of each finished run, in the order of the measures' `values`. */
   readonly seeds: readonly number[]
-  /** `error` means that the run has no verdict. */
-  readonly results: readonly ('passed' | 'failed' | 'error')[]
+  /** `error` means that the run has no verdict, and `measured` that it has only values, because it checks nothing. */
+  readonly results: readonly ('passed' | 'failed' | 'measured' | 'error')[]
   readonly measures: Readonly<Record<string, Distribution>>
   readonly series: Readonly<Record<string, SeriesReport>>
   /** The faults and other changes of the runs that have series. */
@@ -80,7 +80,10 @@ export interface Distribution extends Partial<Record<`${Statistic}${'' | 'Ms'}`,
   readonly highest: RunReference | undefined
 }
 
-/** The value at the index i belongs to the time i * everyMs, from the first step. It is null in a gap. */
+/**
+ * The value at the index i belongs to the time i * everyMs, from the first step. It is null in a gap. The statistics
+ * align the runs at their marks.
+ */
 export interface SeriesReport {
   /** `value` is the unit of a gauge. It is absent if no component had the metric. */
   readonly unit?: 'count' | 'value' | 'perSecond' | 'seconds' | undefined
@@ -104,5 +107,6 @@ export interface MarkReport {
   readonly name: string
   readonly atMs: number
   readonly untilMs: number
+  readonly isFault: boolean
   readonly runs: readonly { readonly seed: number; readonly atMs: number; readonly untilMs: number }[]
 }
