@@ -20,6 +20,7 @@ const objectHolders = [
   'fabric',
   'dns',
   'prober',
+  'flooder',
   'dashboard'
 ]
 /** This is enough for the maximum number of pods in a cluster. */

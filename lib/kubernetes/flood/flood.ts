@@ -10,11 +10,13 @@ import { FloodMeter } from './metrics.js'
 import type { NodeClients } from './node-clients.js'
 import type { FloodSpec } from './protocol.js'
 import { FloodRequests } from './requests.js'
-import { findSubjects, parseBody, type Subject } from './subjects.js'
+import { findSubjects, recordLatest, type Subject } from './subjects.js'
 import { Tally } from './tally.js'
 
 /** A request is open while it waits for a response or a retry, and a watch until it ends. */
 const openRequestsMax = 10_000
+/** Each open update has a copy of its object in an API server, or on its way there. */
+const openBytesMax = 256 << 20
 const createdObjectsMax = 100_000
 const createdBytesMax = 256 << 20
 const backoffMsMax = 30_000
@@ -49,6 +51,7 @@ export class Flood {
   #requests!: FloodRequests
   #subjects: readonly Subject[] = []
   #writes = 0
+  #openBytes = 0
   #hasEnded = false
   readonly #nextMark = (): string => `${Math.floor(this.#ctx.clusterMs)}-${++this.#writes}`
 
@@ -129,6 +132,7 @@ export class Flood {
   #reachedLimit(): string | undefined {
     const { open, watching, sent } = this.tally
     if (open + watching >= openRequestsMax) return `${openRequestsMax} open requests`
+    if (this.#openBytes >= openBytesMax) return `${openBytesMax >> 20} MiB of open requests`
     if (this.#spec.verb !== 'create') return undefined
     if (sent >= createdObjectsMax) return `${createdObjectsMax} created objects`
     return sent * this.#spec.sizeBytes >= createdBytesMax ? `${createdBytesMax >> 20} MiB of created data` : undefined
@@ -164,6 +168,8 @@ export class Flood {
     const { retries, backoffMs } = this.#spec
     const turn = tally.sent++
     const call: Call = { node, subject: this.#subjects[turn % this.#subjects.length], turn, isRetry: false }
+    const bytes = call.subject?.bytes ?? 0
+    this.#openBytes += bytes
     const startedMs = this.#ctx.nowMs
     let result: AttemptResult = { code: 0, message: 'the flood ended first' }
     try {
@@ -182,6 +188,7 @@ export class Flood {
       }
       return call.source
     } finally {
+      this.#openBytes -= bytes
       tally.finish(result, this.#ctx.nowMs - startedMs)
     }
   }
@@ -202,11 +209,11 @@ export class Flood {
     if (subject.latest === undefined) {
       const read = yield* this.#attempt(call, this.#requests.buildRead(subject))
       if (!isSuccess(read)) return read
-      subject.latest = parseBody(read)
+      recordLatest(subject, read)
     }
     const replaced = subject.latest
     const result = yield* this.#attempt(call, this.#requests.build(subject, this.#nextMark))
-    if (isSuccess(result)) subject.latest = parseBody(result)
+    if (isSuccess(result)) recordLatest(subject, result)
     else if (result.code === conflict && subject.latest === replaced) subject.latest = undefined
     return result
   }

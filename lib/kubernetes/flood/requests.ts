@@ -15,6 +15,8 @@ export class FloodRequests {
   readonly #subjects: Subjects
   /** The requests that are always the same, by the name of their object. */
   readonly #constant = new Map<string | undefined, ApiRequest>()
+  /** Only one update of a version can succeed, so all of them share a request, which is encoded once. */
+  readonly #updates = new WeakMap<ApiObject, ApiRequest>()
 
   constructor(spec: FloodSpec, subjects: Subjects) {
     this.#spec = spec
@@ -28,12 +30,10 @@ export class FloodRequests {
       const body = encode({ metadata: { annotations: { [floodKey]: mark() } } })
       return { ...this.#request('PATCH', name), contentType: 'application/merge-patch+json', body }
     }
-    if (this.#spec.verb === 'update') {
-      const object = subject?.latest as ApiObject
-      const annotations = { ...object.metadata.annotations, [floodKey]: mark() }
-      const body = encode({ ...object, metadata: { ...object.metadata, annotations } })
-      return { ...this.#request('PUT', name), body, discardsBody: false }
-    }
+    if (this.#spec.verb === 'update')
+      return this.#updates.getOrInsertComputed(subject?.latest as ApiObject, object =>
+        this.#buildUpdate(object, mark())
+      )
     const request = this.#constant.get(name) ?? this.#buildConstant(name)
     this.#constant.set(name, request)
     return request
@@ -42,6 +42,12 @@ export class FloodRequests {
   /** Reads the object that an update needs. */
   buildRead({ name }: Subject): ApiRequest {
     return { ...this.#request('GET', name), discardsBody: false }
+  }
+
+  #buildUpdate(object: ApiObject, mark: string): ApiRequest {
+    const annotations = { ...object.metadata.annotations, [floodKey]: mark }
+    const body = encode({ ...object, metadata: { ...object.metadata, annotations } })
+    return { ...this.#request('PUT', object.metadata.name), body, discardsBody: false }
   }
 
   #buildConstant(name: string | undefined): ApiRequest {

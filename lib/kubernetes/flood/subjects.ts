@@ -18,14 +18,24 @@ export interface Subject {
   readonly name: string
   /** The last state that an update has seen. */
   latest?: ApiObject | undefined
+  /** The size of that state, which each update sends and may have to read. */
+  bytes: number
+}
+
+interface ObjectPage {
+  readonly items: readonly ApiObject[]
+  readonly metadata: { readonly continue?: string }
 }
 
 /** A flood without a name takes turns among this many objects. */
 const objectsMax = 1_000
+/** An update needs whole objects, so they are read in pages, and only up to this size. */
+const objectBytesMax = 256 << 20
+const wholeObjectsPerPage = 50
 const lookUpTimeoutMs = 5_000
 const decoder = new TextDecoder()
 
-export const parseBody = <T>({ body }: AttemptResult): T => JSON.parse(decoder.decode(body)) as T
+const parseBody = <T>({ body }: AttemptResult): T => JSON.parse(decoder.decode(body)) as T
 
 /** Returns the reason if the flood cannot start. */
 export function* findSubjects(spec: FloodSpec): Flow<Subjects | string> {
@@ -54,21 +64,43 @@ function* discover(spec: FloodSpec): Flow<Resource | string> {
 
 function* findObjects(spec: FloodSpec, resource: Resource, namespace: string | undefined): Flow<Subject[] | string> {
   const { name, selector, verb } = spec
-  const query = { labelSelector: selector, fieldSelector: name && `metadata.name=${name}`, limit: objectsMax }
-  const path = resourcePath(resource, { namespace }) + formatQuery(query)
-  const result = yield* read(spec, { path, heads: verb !== 'update' })
-  // A flood on a named object can begin during an outage.
-  if (!isSuccess(result)) return name !== undefined && isRetryable(result) ? [{ name }] : describeFailure(result)
-  const { items } = parseBody<{ items: ApiObject[] }>(result)
-  if (items.length > 0)
-    return items.map(object => ({
-      name: object.metadata.name as string,
-      latest: verb === 'update' ? object : undefined
-    }))
+  const isWhole = verb === 'update'
+  const limit = isWhole ? wholeObjectsPerPage : objectsMax
+  const query = { labelSelector: selector, fieldSelector: name && `metadata.name=${name}`, limit }
+  const objects: Subject[] = []
+  let totalBytes = 0
+  let next: string | undefined
+  do {
+    const path = resourcePath(resource, { namespace }) + formatQuery({ ...query, continue: next })
+    const result = yield* read(spec, { path, heads: !isWhole })
+    // A flood on a named object can begin during an outage.
+    if (!isSuccess(result))
+      return name !== undefined && isRetryable(result) ? [{ name, bytes: 0 }] : describeFailure(result)
+    const { items, metadata } = parseBody<ObjectPage>(result)
+    objects.push(...items.map(object => (isWhole ? wholeSubjectOf(object) : namedSubjectOf(object))))
+    totalBytes += result.body?.length ?? 0
+    next = metadata.continue || undefined
+  } while (next !== undefined && objects.length < objectsMax && totalBytes < objectBytesMax)
+  if (objects.length > 0) return objects.slice(0, objectsMax)
   const missing = name === undefined ? `are no ${resource.plural}` : `is no ${resource.plural}/${name}`
   const selection = selector === undefined ? '' : ` with ${selector}`
   const place = namespace === undefined ? '' : ` in the namespace ${namespace}`
   return `there ${missing}${selection}${place} to ${verb}: create one first`
+}
+
+const namedSubjectOf = ({ metadata }: ApiObject): Subject => ({ name: metadata.name as string, bytes: 0 })
+
+const wholeSubjectOf = (object: ApiObject): Subject => ({
+  ...namedSubjectOf(object),
+  latest: object,
+  bytes: JSON.stringify(object).length
+})
+
+/** Keeps the known object if it is that version, because its update has been encoded. */
+export function recordLatest(subject: Subject, result: AttemptResult): void {
+  const object = parseBody<ApiObject>(result)
+  if (object.metadata.resourceVersion !== subject.latest?.metadata.resourceVersion) subject.latest = object
+  subject.bytes = result.body?.length ?? 0
 }
 
 function* read({ apiservers }: FloodSpec, request: Omit<ApiRequest, 'method'>): Flow<AttemptResult> {

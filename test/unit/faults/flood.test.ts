@@ -239,3 +239,15 @@ t.test('a flood that a comparison leaves out has sent nothing', async t => {
   ]
   t.match(runExperiment(steps, 1).measures, [{ outcome: 'measured', value: 0 }])
 })
+
+t.test('a flood holds a limited size of updates open, and counts the rest as skipped', async t => {
+  call('POST', configMaps, { metadata: { name: 'large' }, data: { text: 'x'.repeat(900_000) } })
+  const id = inject(flood({ request: 'update configmaps/large', rate: 500 }))
+  inject({ action: 'pause', targets: ['apiserver'] })
+  pass(2_000)
+  const { open, skipped, limit } = resultsOf(id)
+  t.equal(open, Math.ceil(2 ** 28 / 900_000))
+  t.ok(skipped > 600)
+  t.equal(limit, '256 MiB of open requests')
+  inject({ action: 'kill', targets: ['apiserver'] })
+})
