@@ -270,6 +270,10 @@ export class SimulatedHost implements ExperimentHost {
     return { done: true, value: this.#objects.listUnder(storagePrefix) }
   }
 
+  countStored(storagePrefix: string): PendingResult<number> {
+    return { done: true, value: this.#objects.listUnder(storagePrefix).length }
+  }
+
   readonly clusterMs = (): number => this.cluster.world.cluster.readAt(this.cluster.world.timeline.nowUs)
 
   followStored<T>(storagePrefix: string, listener: (object: T, isDeleted: boolean) => void): readonly T[] {

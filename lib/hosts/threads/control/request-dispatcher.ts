@@ -78,6 +78,10 @@ export async function handleControlRequest(
       }
     case 'scrape':
       return { scrapes: await cluster.runtime.scrape((params as { readonly names: readonly string[] }).names) }
+    case 'countStored': {
+      const { storagePrefix } = params as { readonly storagePrefix: string }
+      return (await import('./stored-objects.js')).countStoredObjects(cluster, storagePrefix)
+    }
     case 'storedObjects': {
       if (cluster.config.etcd !== undefined) throw new Error('its objects are in an external etcd')
       const { storagePrefix } = params as { readonly storagePrefix: string }

@@ -1,9 +1,9 @@
-// Reads the objects under a prefix from the store, for the `series` of an experiment. It needs neither an API server
-// nor a quorum.
+// Reads the objects under a prefix from the store, for an experiment's `series` and its limit on pods. It needs
+// neither an API server nor a quorum.
 
 import { decodeStoreEvent } from '../../../observability/history/cluster/index.js'
 import type { TracedObject } from '../../../runtime/trace/index.js'
-import type { StoreKeyValue, StoreRef } from '../../../store/storage/index.js'
+import type { StoreKeyValue, StoreRangeResponse, StoreRef } from '../../../store/storage/index.js'
 import type { ClusterActors } from '../read-only-cluster-views.js'
 import { runningStoreMembers } from './store-members.js'
 
@@ -15,11 +15,25 @@ export interface StoredObjectsReply {
 const timeoutMs = 1_000
 
 export async function readStoredObjects(cluster: ClusterActors, storagePrefix: string): Promise<StoredObjectsReply> {
+  const range = await readRange(cluster, storagePrefix, false)
+  return range === undefined ? {} : { objects: range.kvs.map(decode) }
+}
+
+export async function countStoredObjects(cluster: ClusterActors, storagePrefix: string): Promise<{ count?: number }> {
+  const range = await readRange(cluster, storagePrefix, true)
+  return range === undefined ? {} : { count: range.count }
+}
+
+async function readRange(
+  cluster: ClusterActors,
+  storagePrefix: string,
+  countOnly: boolean
+): Promise<StoreRangeResponse | undefined> {
   // The character after a slash is a zero.
-  const keys = { key: `/registry/${storagePrefix}/`, end: `/registry/${storagePrefix}0`, serializable: true }
+  const keys = { key: `/registry/${storagePrefix}/`, end: `/registry/${storagePrefix}0`, serializable: true, countOnly }
   const store = await findNewestMember(cluster, keys.key)
   const range = store && (await cluster.runtime.call(store, timeoutMs, 'range', keys))
-  return range?.ok === true ? { objects: range.value.kvs.map(decode) } : {}
+  return range?.ok === true ? range.value : undefined
 }
 
 /** A member that is cut off has an older state. */

@@ -75,6 +75,8 @@ export interface ExperimentHost {
   schemas(): Schemas
   /** Reads objects without the API. The result is undefined while the store cannot be read. */
   storedObjects(storagePrefix: string): PendingResult<readonly TracedObject[] | undefined>
+  /** Like `storedObjects`, but only counts them. */
+  countStored(storagePrefix: string): PendingResult<number | undefined>
   /** Returns the objects under a prefix, and reports each change at the moment when it is stored. */
   followStored?<T = TracedObject>(
     storagePrefix: string,

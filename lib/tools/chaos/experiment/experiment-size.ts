@@ -1,4 +1,5 @@
-// Estimates from an experiment's file how many pods it runs, and how much memory its simulation needs.
+// Estimates from an experiment's file how many pods it runs, and how much memory its simulation needs. The estimate
+// only rejects a file early: pod-limit.ts enforces the limit during the run.
 
 import { defaultClusterConfig } from '../../../kubernetes/topology/index.js'
 import type { ManifestObject } from '../../manifests/index.js'

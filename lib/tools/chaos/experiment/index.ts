@@ -58,6 +58,7 @@ export { causeFinding, experimentName, type JudgedReport, type JudgeOptions, jud
 export { formatJunitReport } from './junit.js'
 export type { MeasureResult } from './measurer.js'
 export { describeStep, findStep, omitSteps, withoutSteps } from './omitted-steps.js'
+export { withPodLimit } from './pod-limit.js'
 export { longestStartMs, rulesLagMs } from './preparation.js'
 export { hasSecrets, resolvePrivateText, selectsSecrets, withoutSecrets } from './private-text.js'
 export { readProbeFlag } from './probe-parser.js'

@@ -27,6 +27,7 @@ import { Measurer } from './measurer.js'
 import { MissTracker } from './miss-tracker.js'
 import { withErrorAsResult } from './omitted-steps.js'
 import { OwnControllers } from './own-controllers.js'
+import { withPodLimit } from './pod-limit.js'
 import { type ExperimentContext, prepare } from './preparation.js'
 import { resolvePrivateText } from './private-text.js'
 import { ExperimentProber, probeObject } from './prober.js'
@@ -185,7 +186,7 @@ export class ExperimentRun {
 
   *#run(seed: number): Task<void> {
     const errors = [
-      ...(yield* this.#collectErrors(this.#execute())),
+      ...(yield* this.#collectErrors(withPodLimit(this.#context.host, this.#execute()))),
       ...(yield* this.#collectErrors(this.#readHistory())),
       ...(yield* this.#collectErrors(this.#cleanUp(), false))
     ]

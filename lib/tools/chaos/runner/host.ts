@@ -140,6 +140,8 @@ function createHost(
     },
     storedObjects: storagePrefix =>
       toPendingResult(control('storedObjects', { storagePrefix }).then(reply => (reply as ObjectsReply).objects)),
+    countStored: storagePrefix =>
+      toPendingResult(control('countStored', { storagePrefix }).then(reply => (reply as { count?: number }).count)),
     request: (call, timeoutMs) => toPendingResult(nextConnection().request({ ...call, headers }, timeoutMs)),
     watch(path, timeoutMs, onEvent) {
       const ended = nextConnection().watch(path, timeoutMs, line => {

@@ -31,7 +31,8 @@ import {
   probesMax,
   rulesLagMs,
   sleep,
-  type Task
+  type Task,
+  withPodLimit
 } from '../experiment/index.js'
 import { checkDependencies } from './accounting/dependencies.js'
 import { findObjectsWithoutEffect } from './accounting/effects.js'
@@ -85,7 +86,10 @@ const electionMs = 20_000
 const endpointsPollMs = 500
 const listedNamesMax = 3
 
-export function* surveyApplication(host: ExperimentHost, setup: Setup): Task<SurveyResult> {
+export const surveyApplication = (host: ExperimentHost, setup: Setup): Task<SurveyResult> =>
+  withPodLimit(host, survey(host, setup))
+
+function* survey(host: ExperimentHost, setup: Setup): Task<SurveyResult> {
   const { settings, plan } = setup
   const client = new ExperimentApiClient(host)
   const objects = objectsOf(setup.manifests)
