@@ -122,6 +122,8 @@ async function bundleCommand(outdir: string): Promise<Metafile> {
       { in: 'lib/tools/user-actors/threads/system-worker.ts', out: 'system-worker' },
       // The thread pool and the seed runners of `kabuki sim`.
       { in: 'lib/runtime/threads/seed-pool.ts', out: 'seed-pool' },
+      { in: 'bin/commands/chaos/experiment-seed.ts', out: 'experiment-seed' },
+      { in: 'bin/commands/sim/single-seed.ts', out: 'single-seed' },
       ...['store', 'system', 'cluster', 'scenario', 'study'].map(name => ({
         in: `lib/hosts/simulator/node/${name}-seed.ts`,
         out: `${name}-seed`

@@ -16,34 +16,51 @@ export function writeTrace(name: string, title: string, records: readonly TraceR
   file.close()
 }
 
-export class TraceFile {
+/** This is plain data, with which another thread can write to the file. */
+export interface OpenTrace {
+  readonly descriptor: number
+  readonly isCompressed: boolean
+}
+
+export class TraceWriter {
   readonly observer: WorldObserver
-  readonly #file: number
-  readonly #isCompressed: boolean
+  protected readonly file: OpenTrace
   #text: string
 
-  constructor(name: string, title: string) {
-    this.#file = openPrivateOutput(name)
-    this.#isCompressed = name.endsWith('.gz')
-    const head: TraceHeader = { what: 'trace', version: traceVersion, source: 'simulator', title, beganMs: 0 }
-    this.#text = formatTraceLine(head)
+  constructor(file: OpenTrace, text = '') {
+    this.file = file
+    this.#text = text
     const write = (record: TraceRecord): void => this.write(record)
     this.observer = { record: write, message: new ObjectRecorder(write).handleMessage }
   }
 
   write(record: TraceRecord): void {
     this.#text += formatTraceLine(record)
-    if (this.#text.length >= chunkLength) this.#flush()
-  }
-
-  close(): void {
-    this.#flush()
-    closeSync(this.#file)
+    if (this.#text.length >= chunkLength) this.flush()
   }
 
   // Concatenated gzip members form a valid gzip file.
-  #flush(): void {
-    writeFileSync(this.#file, this.#isCompressed ? gzipSync(this.#text) : this.#text)
+  flush(): void {
+    const { descriptor, isCompressed } = this.file
+    writeFileSync(descriptor, isCompressed ? gzipSync(this.#text) : this.#text)
     this.#text = ''
+  }
+}
+
+export class TraceFile extends TraceWriter {
+  constructor(name: string, title: string) {
+    const head: TraceHeader = { what: 'trace', version: traceVersion, source: 'simulator', title, beganMs: 0 }
+    super({ descriptor: openPrivateOutput(name), isCompressed: name.endsWith('.gz') }, formatTraceLine(head))
+  }
+
+  /** Nothing may be written here until the other writer has flushed. */
+  share(): OpenTrace {
+    this.flush()
+    return this.file
+  }
+
+  close(): void {
+    this.flush()
+    closeSync(this.file.descriptor)
   }
 }

@@ -2,9 +2,9 @@
 // verdict.
 
 import * as path from 'node:path'
-import { loadSimulatedExperiment } from '../../../lib/hosts/simulator/node/index.js'
+import { seedPoolUrl } from '../../../lib/hosts/simulator/node/index.js'
 import { writePrivateOutput } from '../../../lib/runtime/platform/index.js'
-import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
+import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
 import {
   type Experiment,
   ExperimentError,
@@ -12,7 +12,6 @@ import {
   formatJunitReport,
   type JudgedReport,
   type JudgeOptions,
-  judgeExperiment,
   rejectCommands,
   rejectedReport,
   rejectHostAccess,
@@ -22,12 +21,7 @@ import {
   reportLines,
   seedDefault
 } from '../../../lib/tools/chaos/experiment/index.js'
-import {
-  controlsOf,
-  readExperimentFile,
-  runAndJudge,
-  SimulationRecording
-} from '../../../lib/tools/chaos/runner/index.js'
+import { controlsOf, readExperimentFile, runAndJudge } from '../../../lib/tools/chaos/runner/index.js'
 import { exitCodeOf } from '../../../lib/tools/findings/index.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { Interruption } from '../../interrupt-signals.js'
@@ -37,6 +31,7 @@ import { readAcceptedIds, replayCommand, writeAcceptedIds } from '../findings.js
 import { downloadTrace } from '../trace.js'
 import { type CommonOptions, createReader, outFolderOf } from './common-options.js'
 import { startExperimentCluster, validateSimulatedCluster } from './experiment-cluster.js'
+import type { ExperimentTask } from './experiment-seed.js'
 import { findOrStartTarget, keepOrStop } from './target-cluster.js'
 
 export interface ExperimentOptions extends CommonOptions {
@@ -52,12 +47,14 @@ export interface ExperimentOptions extends CommonOptions {
 interface RunContext extends JudgeOptions {
   readonly folder: string
   readonly history: string | undefined
+  readonly manifests: ExperimentTask['manifests']
   readonly seed: number
   readonly signal: AbortSignal
   onProgress(activity: string): void
 }
 
 export const reportWidth = 80
+const seedModuleUrl = new URL('./experiment-seed.js', import.meta.url).href
 
 export async function runExperiment(file: string, options: ExperimentOptions): Promise<void> {
   const { signal } = new Interruption()
@@ -69,7 +66,8 @@ export async function runExperiment(file: string, options: ExperimentOptions): P
     for (const output of [options.html, options.junit, options.trace])
       if (output !== undefined) truncateOutput(output, file)
     const acceptedIds = readAcceptedIds(options)
-    const experiment = readExperimentFile(file, createReader(options))
+    const reader = createReader(options)
+    const experiment = readExperimentFile(file, reader)
     if (options.history !== undefined && experiment.workload === undefined)
       throw new ExperimentError(
         '--history saves the operations of a `workload`, and this experiment has none: add one, or remove --history'
@@ -81,6 +79,7 @@ export async function runExperiment(file: string, options: ExperimentOptions): P
       replay: replayCommand(),
       folder: path.join(outFolderOf(options), experimentName(file).replace(/^\.*$/, 'experiment')),
       history: options.history,
+      manifests: reader.results,
       seed,
       signal,
       onProgress: activity => progress.update(activity)
@@ -139,21 +138,31 @@ async function executeInSimulator(
   rejectWorkload(experiment, 'containers in the simulator run no commands: remove --sim')
   rejectUnsimulatedOptions(experiment, 'command')
   await validateSimulatedCluster(experiment)
-  const { runInSimulator } = await loadSimulatedExperiment()
-  const title = `kabuki chaos run ${experiment.file} --sim --seed ${context.seed}`
-  const file = trace === undefined ? undefined : new TraceFile(trace, title)
-  const recording = new SimulationRecording()
-  const record = (entry: TraceRecord): void => {
-    file?.write(entry)
-    recording.record(entry)
+  const { seed, signal, manifests, folder, acceptedIds, replay } = context
+  const { file } = experiment
+  const title = `kabuki chaos run ${file} --sim --seed ${seed}`
+  const interruption = new Int32Array(new SharedArrayBuffer(4))
+  const interrupt = (): void => void Atomics.store(interruption, 0, 1)
+  if (signal.aborted) interrupt()
+  signal.addEventListener('abort', interrupt)
+  const traceFile = trace === undefined ? undefined : new TraceFile(trace, title)
+  const pool = SeedPool.forOneRun(seedPoolUrl)
+  try {
+    const order: ExperimentTask = {
+      file,
+      manifests,
+      title,
+      trace: traceFile?.share(),
+      folder,
+      interruption,
+      acceptedIds,
+      replay
+    }
+    return await pool.run({ module: seedModuleUrl, seed, order }, context.onProgress)
+  } finally {
+    await pool.close()
+    traceFile?.close()
   }
-  const report = judgeExperiment(
-    await runInSimulator(experiment, { ...context, record }).finally(() => file?.close()),
-    context
-  )
-  if (report.result === 'passed' || context.signal.aborted) return report
-  const saved = recording.save(context.folder, title, report)
-  return { ...report, ...saved, warnings: [...report.warnings, ...saved.warnings] }
 }
 
 async function executeOnThreads(

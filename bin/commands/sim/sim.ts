@@ -9,7 +9,6 @@ import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
 import { exitCodeOf, type Judgement } from '../../../lib/tools/findings/index.js'
 import {
   type FailingCase,
-  InThreadSeedRunner,
   nothingCheckedMessage,
   type SearchProgress,
   type SearchResult,
@@ -33,6 +32,7 @@ import { Progress } from '../../progress.js'
 import { appendSearchRecord } from './append-results-to-markdown.js'
 import { judgeSearch } from './judgement.js'
 import type { SimOutcome } from './junit.js'
+import { singleSeedRunner } from './single-seed-runner.js'
 import { type FailureReport, formatSummary } from './summary.js'
 
 export interface SimOptions {
@@ -110,8 +110,7 @@ function runSearch(
     const totalMs = first.options.forMs ?? workloads[first.workload].forMs
     const reportProgress = (virtualMs: number): void =>
       progress.update(`seed ${first.seeds[0]}: ${formatDuration(virtualMs)} of ${formatDuration(totalMs)}`)
-    const localRunner = new InThreadSeedRunner(reportProgress, trace?.observer)
-    return searchWorkloads(localRunner, moduleOf, batches, () => {})
+    return searchWorkloads(singleSeedRunner(trace, reportProgress), moduleOf, batches, () => {})
   }
   const { reportProgress, isStopped } = trackSearchProgress(progress)
   const announced = new Set<string>()

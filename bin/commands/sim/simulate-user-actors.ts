@@ -13,7 +13,6 @@ import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
 import { exitCodeOf, type Judgement, type TestCase } from '../../../lib/tools/findings/index.js'
 import {
   asksForFaults,
-  InThreadSeedRunner,
   noFaultMessage,
   type SeedBatch,
   searchSeeds,
@@ -39,6 +38,7 @@ import { type GuidedSearchReport, type SearchSession, searchSystem } from './fin
 import { judgeSearch } from './judgement.js'
 import type { SimOutcome } from './junit.js'
 import { formatSearchJson, type SimOptions, trackSearchProgress } from './sim.js'
+import { singleSeedRunner } from './single-seed-runner.js'
 import type { SearchCoverage } from './user-actors-coverage.js'
 import {
   countFaults,
@@ -231,7 +231,7 @@ function planBatch(file: string, options: SimOptions, isSpecified: (option: stri
 async function runWithTrace(file: string, module: string, batch: SeedBatch<string>): Promise<SystemSearchResult> {
   const trace = new TraceFile(file, replayCommandsOf({ ...batch, seed: batch.seeds[0] as number }).repeat)
   const searchResult: SystemSearchResult = await searchSeeds(
-    new InThreadSeedRunner(() => {}, trace.observer),
+    singleSeedRunner(trace, () => {}),
     () => module,
     [batch],
     () => {}

@@ -6,6 +6,7 @@
 // the task's parameters and returns plain data. If the caller listens to its progress, a third argument reports that.
 
 import { availableParallelism } from 'node:os'
+import { getHeapStatistics } from 'node:v8'
 import { parentPort } from 'node:worker_threads'
 import { Piscina } from 'piscina'
 import { withoutPreloads } from './strip-preload-options.js'
@@ -51,6 +52,13 @@ const heapReserveFactor = 2
  */
 const youngHeapMbMax = 192
 
+/** V8 applies this option to every thread, whatever limit the thread asks for. */
+function heapMbOfProcess(): number | undefined {
+  const options = [process.env.NODE_OPTIONS, ...process.execArgv].join(' ')
+  const last = [...options.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)
+  return Number(last?.[1]) || undefined
+}
+
 export class SeedPool {
   readonly threads: number
   readonly #pool: Piscina
@@ -61,7 +69,7 @@ export class SeedPool {
   constructor(options: SeedPoolOptions = {}) {
     const { threads = availableParallelism(), runMb = 1 } = options
     this.threads = Math.max(1, Math.min(threads, Math.floor(process.availableMemory() / 2 ** 20 / runMb)))
-    this.#heapMbMax = Math.max(heapMbMin, Math.ceil(heapReserveFactor * runMb))
+    this.#heapMbMax = heapMbOfProcess() ?? Math.max(heapMbMin, Math.ceil(heapReserveFactor * runMb))
     this.#pool = new Piscina({
       filename: options.worker ?? import.meta.url,
       minThreads: this.threads,
@@ -70,6 +78,12 @@ export class SeedPool {
       resourceLimits: { maxOldGenerationSizeMb: this.#heapMbMax, maxYoungGenerationSizeMb: youngHeapMbMax }
     })
     this.#pool.on('message', ({ listenerId, progress }: ProgressMessage) => this.#listeners.get(listenerId)?.(progress))
+  }
+
+  /** A run that has the machine to itself gets as much heap as Node gives to the main thread. */
+  static forOneRun(worker: string): SeedPool {
+    const runMb = getHeapStatistics().heap_size_limit / 2 ** 20 / heapReserveFactor
+    return new SeedPool({ threads: 1, runMb, worker })
   }
 
   /** Rejects if the run throws or its worker dies. */
@@ -122,5 +136,8 @@ export default async function runTask({ module, seed, order, listenerId }: Poste
   const { runSeed } = (await import(module)) as Readonly<Record<string, unknown>>
   if (typeof runSeed !== 'function') throw new TypeError(`${module} exports no function runSeed`)
   if (listenerId === undefined) return runSeed(seed, order)
-  return runSeed(seed, order, (progress: unknown) => parentPort?.postMessage({ listenerId, progress }))
+  const result = await runSeed(seed, order, (progress: unknown) => parentPort?.postMessage({ listenerId, progress }))
+  // What users' code has printed reaches the main thread only while this one is not idle.
+  for (const stream of [process.stdout, process.stderr]) await new Promise(resolve => stream.write('', resolve))
+  return result
 }

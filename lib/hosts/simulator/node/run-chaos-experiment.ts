@@ -10,7 +10,7 @@ import { runSlice } from './run-to-end.js'
 
 export interface SimulatedExperimentOptions {
   readonly seed: number
-  readonly signal?: AbortSignal
+  readonly signal?: Pick<AbortSignal, 'aborted'>
   readonly record?: ((record: TraceRecord) => void) | undefined
   onProgress?(activity: string): void
 }

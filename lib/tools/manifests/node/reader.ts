@@ -26,6 +26,8 @@ export interface ReaderOptions extends ChartOptions {
   readonly onCommand?: (command: string) => void
   /** Receives the reason why `tryRead` skipped a source. By default, it becomes a warning of the process. */
   readonly onNotice?: (text: string) => void
+  /** The `results` of a reader in another thread, whose sources are then not read again. */
+  readonly results?: ManifestReader['results']
 }
 
 export interface ReadOptions {
@@ -44,12 +46,17 @@ const depthMax = 8
 
 export class ManifestReader {
   readonly #options: ReaderOptions
-  readonly #results = new Map<string, readonly Manifest[]>()
+  readonly #results: Map<string, readonly Manifest[]>
   readonly #notices = new Set<string>()
   #hasRenderedChart = false
 
   constructor(options: ReaderOptions = {}) {
     this.#options = options
+    this.#results = new Map(options.results)
+  }
+
+  get results(): ReadonlyMap<string, readonly Manifest[]> {
+    return this.#results
   }
 
   /** Returns a copy that the caller may change. It is empty if the source has no objects. */

@@ -1,7 +1,6 @@
 // Runs many seeds, and shrinks those that fail.
 
 export { writeFailureFiles } from './failure-files.js'
-export { InThreadSeedRunner } from './in-thread-runner.js'
 export {
   asksForFaults,
   type BatchResult,
@@ -12,6 +11,7 @@ export {
   type SearchProgress,
   type SearchResult,
   type SeedBatch,
+  type SeedRunner,
   searchSeeds,
   searchWorkloads,
   shareOf,
