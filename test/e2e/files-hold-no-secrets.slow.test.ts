@@ -5,11 +5,12 @@ import { cpSync, existsSync, readFileSync, rmSync, statSync, symlinkSync, writeF
 import { join, resolve } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import t from 'tap'
+import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { Client } from '../../lib/index.js'
 import { assertMode, listRecursively } from '../support/host.js'
 import { reservePorts } from '../support/reservations.js'
 import { testdir } from '../support/testdir.js'
-import { command, type Output, until } from './cli-cluster-harness.js'
+import { command, kubectlEnv, type Output, run, until } from './cli-cluster-harness.js'
 
 /** Every planted value has this word. The rest of a value says where it was planted. */
 const mark = 'zqmarked'
@@ -143,6 +144,15 @@ function leaksIn(name: string, text: string): string[] {
   return positions.map(position => `${name}: ${text.slice(Math.max(0, position - 150), position + 40)}`)
 }
 
+/** Messages are recorded only while a trace is being saved. */
+async function execWhile(saving: Promise<void>, dataDir: string): Promise<void> {
+  const args = [`--kubeconfig=${join(dataDir, 'kubeconfig')}`, 'exec', 'probed', '--', 'echo', `${mark}-argument`]
+  let isSaved = false
+  const saved = saving.finally(() => (isSaved = true))
+  while (!isSaved) await run(kubectlPath(), args, kubectlEnv(dataDir))
+  await saved
+}
+
 t.setTimeout(600_000)
 
 t.test('no file that a command writes has the value of a Secret', { timeout: 600_000 }, async t => {
@@ -190,7 +200,8 @@ t.test('no file that a command writes has the value of a Secret', { timeout: 600
   })
   await client.delete(secret)
   client.close()
-  await kabuki('trace save out/live.trace.gz --for 1s', /saved/)
+  const saving = kabuki('trace save out/live.trace.gz --for 1s', /saved/)
+  await execWhile(saving, inProject('.kabuki'))
   await kabuki('trace save out/spans.json --format otlp', /saved/)
   await kabuki('store save out/store.backup')
   await kabuki('chaos run --for 2s --history history', /seed/)

@@ -19,7 +19,8 @@ const fieldsMax = 8
 const literalDepthMax = 3
 const literalItemsMax = 3
 const secretFieldPattern = /password|token|secret|pem$/i
-const privateFieldPattern = /^(data|stringData|message|note|body|headers|output|stdout|stderr|text|env|argv)$/
+const privateFieldPattern =
+  /^(data|stringData|message|note|body|headers|output|stdout|stderr|text|env|argv|command|script)$/
 
 type Fields = Readonly<Record<string, unknown>>
 

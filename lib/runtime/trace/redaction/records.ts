@@ -3,6 +3,7 @@
 import type { MessageRecord, NoteRecord, TraceRecord } from '../record.js'
 import { redactObject } from './objects.js'
 import { hidePrivateText } from './private-text.js'
+import { concealQueries } from './queries.js'
 
 /**
  * The text of messages to and from these addresses is removed. The I/O ports handle tokens, passwords, encryption keys
@@ -14,6 +15,8 @@ export function redactRecord(record: TraceRecord): TraceRecord {
   switch (record.what) {
     case 'message':
       return redactMessage(record)
+    case 'watch':
+      return { ...record, text: concealQueries(record.text) }
     case 'object':
       return record.object === null ? record : { ...record, object: redactObject(record.object) }
     case 'note':
@@ -32,7 +35,8 @@ export function redactRecord(record: TraceRecord): TraceRecord {
 function redactMessage(message: MessageRecord): MessageRecord {
   const { text, from, to } = message
   const isPrivate = text !== '' && (privateAddressPattern.test(from) || privateAddressPattern.test(to))
-  return isPrivate ? { ...message, text: '' } : message
+  const publicText = isPrivate ? '' : concealQueries(text)
+  return publicText === text ? message : { ...message, text: publicText }
 }
 
 /** A kubelet logs the output of a hook that has failed. */

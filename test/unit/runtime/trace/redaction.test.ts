@@ -73,3 +73,25 @@ t.test('marked text stays hidden if its sentence is cut or split into lines', as
   t.equal(revealPrivateText(sentence), 'it logged hush\nhush hush, and exited')
   t.notMatch(hidePrivateText([sentence.slice(0, 15), sentence.slice(11), ...sentence.split('\n')]).join(), 'hush')
 })
+
+t.test("a message keeps the API's options, and loses commands and other queries", async t => {
+  const pod = '/api/v1/namespaces/default/pods/a'
+  const watch = 'GET /api/v1/pods?watch=true&labelSelector=a,b&resourceVersion=7 (ties only)'
+  const rows = [
+    [
+      `POST ${pod}/exec?command=echo&command=hush,hush&container=a&stdout=true by kubectl (17)`,
+      `POST ${pod}/exec?container=a&stdout=true&… by kubectl (17)`
+    ],
+    ['method GET, path /exec/default/a/a?command=hu…, closed', 'method GET, path /exec/default/a/a?…, closed'],
+    ['GET /run/default/a/a?cmd=hush', 'GET /run/default/a/a?…'],
+    [`GET ${pod}/proxy/?hush&key=hush?limit=hush`, `GET ${pod}/proxy/?…`],
+    ['url https://example.com/pods?token=hush', 'url https://example.com/pods?…'],
+    [watch, watch],
+    ['value "who?me"', 'value "who?me"']
+  ]
+  for (const [text, expected] of rows) {
+    const message: any = { what: 'message', from: 'control-0/apiserver:http', to: 'control-0/apiserver', text }
+    t.equal(JSON.parse(formatTraceLine(message)).text, expected)
+  }
+  t.equal(summarizeMessage({ probe: { command: ['hush'] } }), 'probe command (not shown)')
+})
