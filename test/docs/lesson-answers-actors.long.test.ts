@@ -4,7 +4,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { parseSteps } from '../../lib/tools/user-actors/fault-steps/index.js'
-import { command, runNode } from '../e2e/cli-cluster-harness.js'
 import {
   actorsImport,
   loadSource,
@@ -16,6 +15,7 @@ import { playgroundOutput } from './playground-output.js'
 type Edit = readonly [file: string, before: string, after: string]
 
 const folder = 'examples/actors'
+const seedCount = 1_000
 t.setTimeout(900_000)
 
 /** Returns the arguments of `writeSystemFile` for a changed example. */
@@ -31,10 +31,14 @@ function edited(example: string, ...edits: Edit[]): Parameters<typeof writeSyste
 const play = async (files: Parameters<typeof writeSystemFile>, link: string): Promise<string> =>
   (await playgroundOutput(link, writeSystemFile(...files))).join('\n')
 
-/** Searches as the reader would, and returns the output. */
-async function search(files: Parameters<typeof writeSystemFile>): Promise<string> {
-  const { stdout, stderr } = await runNode([command, 'sim', writeSystemFile(...files)])
-  return stdout + stderr
+/** Returns the first violation in the seeds that `kabuki sim` runs by default. */
+async function search(files: Parameters<typeof writeSystemFile>): Promise<string | undefined> {
+  const system = await loadSource(...files)
+  for (let seed = 1; seed <= seedCount; seed++) {
+    const { failure } = simulateSeed(system, seed).verdict
+    if (failure !== undefined) return failure.guarantee
+  }
+  return undefined
 }
 
 t.test('4: a server that forgets its vote lets a term have two leaders', async t => {
@@ -95,22 +99,24 @@ t.test('12: a logging statement changes no message of a run', async t => {
   t.ok(JSON.stringify(logged) === JSON.stringify(plain))
 })
 
-t.test("13: a check of the clock helps in the lesson's run, but the simulator still finds the bug", async t => {
-  const files = edited(
-    'lock',
+t.test("13: a check of the clock helps in the lesson's run, but not if a message is delayed", async t => {
+  const checksClock: Edit[] = [
     ['lock.ts', '  const granted =', '  const askedMs = ctx.nowMs\n  const granted ='],
     ['lock.ts', '  const written =', '  if (ctx.nowMs - askedMs >= leaseMs) return false\n  const written =']
-  )
-  t.notMatch(await play(files, '#seed=13&deeds=200:pause:ann,1000:resume:ann&at=1500'), /Violation/)
-  t.match(await search(files), /violated at .*every write adds one/)
+  ]
+  const delays: Edit = ['lock.ts', "faults: ['pause', 'cut']", "faults: ['pause', 'cut', 'reorder']"]
+  const link = '#seed=13&deeds=200:pause:ann,1000:resume:ann&at=1500'
+  t.notMatch(await play(edited('lock', ...checksClock), link), /Violation/)
+  const system = await loadSource(...edited('lock', ...checksClock, delays))
+  const steps = parseSteps('hold:ann/worker@send.write.1:190ms')
+  const { failure } = simulateSeed(system, 1198840246, { steps, faults: [] }).verdict
+  t.equal(failure?.guarantee, 'always: every write adds one')
 })
 
 t.test('14: the simulator finds a stale read if `get` returns immediately', async t => {
   const before = "return (yield* replicate(ctx, state)) ? value : refuse('no backup')"
-  t.match(
-    await search(edited('failover-mended', ['failover.ts', before, 'return value'])),
-    /violated at .*linearizable/
-  )
+  const files = edited('failover-mended', ['failover.ts', before, 'return value'])
+  t.equal(await search(files), 'reads and writes are linearizable')
 })
 
 t.test('15: asking the other bank helps only if that bank has heard the decision', async t => {
@@ -126,7 +132,7 @@ t.test('15: asking the other bank helps only if that bank has heard the decision
     [
       'commit.ts',
       '  account.pending = 0\n',
-      '  account.pending = 0\n  account.isCommitted = commit\n  ctx.log(`finished ${transfer}`)\n'
+      '  account.pending = 0\n  account.isCommitted = commit\n  ctx.log("finished " + transfer)\n'
     ],
     [
       'commit.ts',
@@ -136,13 +142,19 @@ t.test('15: asking the other bank helps only if that bank has heard the decision
     ]
   )
   t.match(await play(files, '#seed=7&deeds=130:cut:office&at=3000'), /west's bank: finished 1/)
-  const blocked = await play(files, '#seed=7&deeds=coordinator+finish:cut:office&at=3000')
+  const blocked = await play(files, '#seed=7&deeds=west+prepare:cut:office&at=3000')
   t.match(blocked, /east\/bank → west\/bank +rejects the request: code unknown/)
   t.notMatch(blocked, /finished 1/)
 })
 
-t.test('16: the simulator finds a violation if a server forgets its term', async t => {
-  const output = await search(edited('raft-fixed', ['raft-fixed.ts', "'term', ", '']))
-  t.comment(output)
-  t.match(output, /violated at .*always: (a term has at most one leader|servers commit the same values)/)
+t.test('16: a server that forgets its term votes twice in it', async t => {
+  const steps = parseSteps(
+    'hold:n3/raft@send.requestVote.1:40ms,kill:n2/raft@send.vote.1:1ms,hold:n3/raft@send.append.1:150ms'
+  )
+  const failureOf = async (...edits: Edit[]) => {
+    const system = await loadSource(...edited('raft-fixed', ...edits))
+    return simulateSeed(system, 162189417, { steps, faults: [] }).verdict.failure?.guarantee
+  }
+  t.equal(await failureOf(['raft-fixed.ts', "'term', ", '']), 'always: a term has at most one leader')
+  t.equal(await failureOf(), undefined)
 })

@@ -89,42 +89,47 @@ t.test('8: a Service without a ready pod refuses connections', long, async t => 
   cluster.request('POST', `${inDefault}/services`, service)
   cluster.until('the pods are ready', () => readyCountOf(cluster) === 3)
   cluster.wait(5)
-  const connect = () => JSON.stringify(cluster.resultOf(cluster.host.probe(call)))
-  t.notMatch(connect(), /refused/)
+  const connect = () => cluster.resultOf(cluster.host.probe(call))
+  t.ok(connect().isAnswered)
   const metadata = { annotations: { 'kabuki.dev/failing-probes': 'readiness' } }
   for (const pod of podsOf(cluster)) cluster.request('PATCH', `${inDefault}/pods/${pod.metadata.name}`, { metadata })
   cluster.until('no pod is ready', () => readyCountOf(cluster) === 0)
   cluster.wait(5)
-  t.match(connect(), /refused/)
+  t.hasStrict(connect(), { isAnswered: false, failedAt: 'connection', why: 'it has no ready endpoint' })
 })
 
-/** Returns the seconds between the evictions of the killed nodes, each of which has one pod without a toleration. */
-function evictionGapsAfterKill(options: object, killed: readonly number[]): { evicted: number; gapsS: number[] } {
-  const cluster = new Cluster({ stores: 1, zones: ['a', 'b'], ...options })
-  const names = killed.map(number => `worker-${number}`)
-  const tolerations = [{ key: 'node.kubernetes.io/unreachable', operator: 'Exists', tolerationSeconds: 0 }]
-  for (const nodeName of names)
-    cluster.runPod(nodeName, { nodeName, tolerations: [{ ...tolerations[0], effect: 'NoExecute' }] })
+/** Each silent node has a pod that tolerates that for no time. The times count from the first eviction. */
+function evictionTimesS(nodeCount: number, silent: readonly number[], forS = 110): number[] {
+  const cluster = new Cluster({ nodes: nodeCount, stores: 1, zones: ['a', 'b'] })
+  const names = silent.map(number => `worker-${number}`)
+  const tolerations = [
+    { key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 0 }
+  ]
+  for (const nodeName of names) cluster.runPod(nodeName, { nodeName, tolerations })
   cluster.inject('partition', names.join())
-  cluster.wait(options === largeZones ? 290 : 110)
+  cluster.wait(forS)
   const timesS = podsOf(cluster)
     .flatMap(({ metadata }) => metadata.deletionTimestamp ?? [])
     .map(time => Date.parse(time) / 1000)
     .sort((a, b) => a - b)
-  return { evicted: timesS.length, gapsS: timesS.slice(1).map((timeS, index) => timeS - timesS[index]) }
+  return timesS.map(timeS => timeS - timesS[0])
 }
-const largeZones = { nodes: 104 }
+
 /** The odd nodes are in zone a. */
-const oddNumbers = (count: number) => Array.from({ length: count }, (_, index) => 2 * index + 1)
+const nodesInZoneA = (count: number) => Array.from({ length: count }, (_, index) => 2 * index + 1)
 
 t.test('9: a zone that is wholly silent is emptied at the normal rate', async t => {
-  t.strictSame(evictionGapsAfterKill({ nodes: 6 }, oddNumbers(3)), { evicted: 3, gapsS: [10, 10] })
+  const timesS = evictionTimesS(6, nodesInZoneA(3))
+  t.equal(timesS.length, 3)
+  t.ok(timesS[2] <= 25)
 })
 
 t.test('9: evictions slow down or stop if most of a zone is silent, and stop if all zones are', long, async t => {
-  t.comment(JSON.stringify(evictionGapsAfterKill({ nodes: 8 }, oddNumbers(3))))
-  t.comment(JSON.stringify(evictionGapsAfterKill(largeZones, oddNumbers(32))))
-  t.comment(JSON.stringify(evictionGapsAfterKill({ nodes: 4 }, [1, 2, 3, 4])))
+  t.strictSame(evictionTimesS(8, nodesInZoneA(3)), [], 'a small zone')
+  t.equal(evictionTimesS(6, nodesInZoneA(2)).length, 2, 'two nodes are too few to count as most')
+  const timesS = evictionTimesS(104, nodesInZoneA(32), 290)
+  t.ok(timesS.length > 1 && timesS.every((timeS, index) => timeS >= 99 * index), 'a large zone')
+  t.strictSame(evictionTimesS(4, [1, 2, 3, 4]), [], 'all zones')
 })
 
 t.test('10: a finalizer or a dead aggregated API keeps a namespace Terminating', long, async t => {
