@@ -62,6 +62,8 @@ interface Batch extends Span {
   readonly knownUs: number
   readonly lines: readonly Line[]
   readonly messageLines: string
+  /** The messages that the batch lacks. One of its lines is their gap record. */
+  readonly missing: Span | undefined
   readonly causeLines: string
   /** The number of entries in the cluster's history that precede those of this batch. */
   readonly causeCountBefore: number
@@ -239,6 +241,7 @@ export class HistoryBuffer {
       knownUs: this.#knownUs,
       lines,
       messageLines,
+      missing,
       length
     })
     this.#length += length
@@ -251,6 +254,7 @@ export class HistoryBuffer {
     for (const { clock } of batch.lines) if (clock !== undefined) this.#baseClocks.push(clock)
     this.#baseClocks = thinClockRecords(this.#baseClocks)
     this.#evictedSpan = mergeSpans(this.#evictedSpan, batch)
+    if (batch.missing !== undefined) this.#evictedSpan = mergeSpans(this.#evictedSpan, batch.missing)
   }
 }
 

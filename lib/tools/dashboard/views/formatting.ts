@@ -44,3 +44,12 @@ export function compareNatural(a: string, b: string): number {
   if (nameA !== nameB) return nameA < nameB ? -1 : 1
   return Number(numberA) - Number(numberB)
 }
+
+/** Formats a number with thousands separators, such as `12,345`. */
+export const formatThousands = (value: number): string => String(Math.round(value)).replace(/\B(?=(?:\d{3})+$)/g, ',')
+
+/** A count of recorded things is only a lower bound if the record has a gap. */
+export function formatRecordedCount(count: number, noun: string, isExact: boolean): string {
+  const text = `${formatThousands(count)} ${count === 1 ? noun : `${noun}s`}`
+  return isExact ? text : `at least ${text}`
+}

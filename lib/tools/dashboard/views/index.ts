@@ -4,9 +4,10 @@
 export type { Problem } from '../../../kubernetes/health/index.js'
 export { eventsWithAdvances, TimelineAxis, withAdvances } from './clock-advances.js'
 export { describeDecisiveStep, describeExperimentResult, timeOfChange } from './experiment-result.js'
-export { compareNatural, formatMoment, formatSecond } from './formatting.js'
+export { compareNatural, formatMoment, formatRecordedCount, formatSecond, formatThousands } from './formatting.js'
 export { slotWidthsOf } from './label-slots.js'
-export { buildLoadCharts, type Chart, type ChartMarker, formatChartValue } from './load/load-charts.js'
+export { type Chart, formatChartValue } from './load/chart.js'
+export { buildLoadCharts, type ChartMarker } from './load/load-charts.js'
 export {
   type ComponentView,
   formatPodCounts,
@@ -29,6 +30,7 @@ export {
   findNearestMessage,
   formatTick,
   gapsIn,
+  hasAllMessages,
   indexLanes,
   type LaneIndexes,
   type MessageFilter,

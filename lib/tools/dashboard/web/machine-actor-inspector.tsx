@@ -7,6 +7,7 @@ import {
   currentFactsOf,
   formatFields,
   formatPodCounts,
+  formatThousands,
   type MachineView,
   machineListAt,
   summarizeActor
@@ -16,6 +17,9 @@ import type { DashboardState } from './dashboard-state.js'
 import { actorSubject, ExternalNodeFaults, FaultButtons, machineSubject } from './fault-buttons.js'
 import { formatDisplayTime, formatElapsed } from './format-time.js'
 import { useThrottled } from './throttled-signal.js'
+
+const actorsMax = 100
+const peersMax = 8
 
 export function Inspector({ dashboard }: { readonly dashboard: DashboardState }) {
   const selected = dashboard.selection.value
@@ -111,7 +115,7 @@ function MachineActors({ dashboard, machine }: { readonly dashboard: DashboardSt
     .map(record => ({ ...record, facts: currentFactsOf(history, record, us) }))
   return (
     <ul class="plain lines">
-      {actors.slice(0, 100).map(({ address, state, facts }) => (
+      {actors.slice(0, actorsMax).map(({ address, state, facts }) => (
         <li key={address}>
           <button type="button" class="quiet" onClick={() => dashboard.select('actor', address)}>
             <span class={state === 'down' ? 'gone' : ''}>{address.slice(machine.name.length + 1)}</span>
@@ -119,6 +123,7 @@ function MachineActors({ dashboard, machine }: { readonly dashboard: DashboardSt
           </button>
         </li>
       ))}
+      {actors.length > actorsMax && <li class="soft">and {actors.length - actorsMax} more</li>}
     </ul>
   )
 }
@@ -133,26 +138,33 @@ function ActorDetails({ dashboard, address }: { readonly dashboard: DashboardSta
         <p class="soft">It does not exist at this time.</p>
       </Panel>
     )
-  const { record, sinceUs, restarts, notes, peers } = summary
-  const { state, reason } = record
+  const { record, notes } = summary
+  const { state } = record
   return (
     <Panel dashboard={dashboard} title={describeActor(address)}>
-      <p class={state === 'running' ? 'soft' : 'bad'}>
-        {state}
-        {dashboard.displayedUs.value > sinceUs && ` for ${formatElapsed(sinceUs, dashboard.displayedUs.value)}`}
-        {state === 'down' && `: ${reason}`}
-        {restarts > 0 && `, restarted ${restarts === 1 ? 'once' : `${restarts} times`}`}
-      </p>
+      <p class={state === 'running' ? 'soft' : 'bad'}>{describeState(dashboard, summary)}</p>
       {(machineOf(address) !== 'root' || record.actor === 'dns') && (
         <FaultButtons dashboard={dashboard} subject={actorSubject(record)} />
       )}
       {state === 'down' && <h3>Before it went down</h3>}
       <ActorFacts record={record} />
       {dashboard.source.inspect !== undefined && <ActorActivity dashboard={dashboard} address={address} />}
-      <PeerList dashboard={dashboard} peers={peers} />
+      <PeerList dashboard={dashboard} summary={summary} />
       <ActorLog dashboard={dashboard} notes={notes} />
     </Panel>
   )
+}
+
+function describeState({ displayedUs, history }: DashboardState, summary: ActorSummary): string {
+  const { record, sinceUs, isSinceExact, restarts } = summary
+  const elapsed = `${isSinceExact ? '' : 'at least '}${formatElapsed(sinceUs, displayedUs.value)}`
+  const times = `${history.sinceUs === 0 ? '' : 'at least '}${restarts === 1 ? 'once' : `${restarts} times`}`
+  return [
+    record.state,
+    displayedUs.value > sinceUs ? ` for ${elapsed}` : '',
+    record.state === 'down' ? `: ${record.reason}` : '',
+    restarts > 0 ? `, restarted ${times}` : ''
+  ].join('')
 }
 
 /**
@@ -178,26 +190,30 @@ function ActorFacts({ record: { address, actor, thread, facts } }: Pick<ActorSum
   )
 }
 
-function PeerList({ dashboard, peers }: Pick<ActorSummary, 'peers'> & { readonly dashboard: DashboardState }) {
-  if (peers.length === 0) return null
+function PeerList({ dashboard, summary }: { readonly dashboard: DashboardState; readonly summary: ActorSummary }) {
+  const { peers, hasAllMessages } = summary
+  if (peers.length === 0 && hasAllMessages) return null
+  const formatBound = (count: number): string => `${hasAllMessages ? '' : '≥ '}${formatThousands(count)}`
   return (
     <>
       <h3>Peers</h3>
       <p class="soft">
         Messages sent and received in the last{' '}
         {formatElapsed(dashboard.displayedUs.value - dashboard.spanUs.value, dashboard.displayedUs.value)}
+        {!hasAllMessages && '. Some were not recorded, so there may be many more.'}
       </p>
-      <ul class="plain lines">
-        {peers.map(({ address, sent, received }) => (
+      <ul class="plain lines" aria-label="Peers">
+        {peers.slice(0, peersMax).map(({ address, sent, received }) => (
           <li key={address}>
             <button type="button" class="quiet" onClick={() => dashboard.select('actor', address)}>
               <span>{address}</span>
               <span class="soft number">
-                {sent} → · {received} ←
+                {formatBound(sent)} → · {formatBound(received)} ←
               </span>
             </button>
           </li>
         ))}
+        {peers.length > peersMax && <li class="soft">and {peers.length - peersMax} more</li>}
       </ul>
     </>
   )

@@ -3,16 +3,22 @@
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
 import type { ActorRecord, NoteRecord } from '../../../../runtime/trace/index.js'
 import { raftMemberAt } from '../raft/raft-members.js'
+import { hasAllMessages } from './diagram.js'
 
 export interface ActorSummary {
   readonly record: ActorRecord
   /** When the actor entered its current state (running, paused or down). */
   readonly sinceUs: number
+  /** False if the history does not reach back to that time, so that `sinceUs` may be too late. */
+  readonly isSinceExact: boolean
+  /** The restarts since the history's `sinceUs`. */
   readonly restarts: number
   /** The actor's log records, newest first. */
   readonly notes: readonly NoteRecord[]
   /** The actors that it exchanged messages with, busiest first. */
   readonly peers: readonly PeerTraffic[]
+  /** False if the span has a gap, so that the peers' counts are lower bounds. */
+  readonly hasAllMessages: boolean
 }
 
 export interface PeerTraffic {
@@ -22,8 +28,6 @@ export interface PeerTraffic {
 }
 
 const notesMax = 6
-const peersMax = 8
-const messagesMax = 20_000 // The maximum number of messages to scan per call.
 const logLookbackUs = 600_000_000 // How far back to search for the actor's log records.
 
 /** Returns undefined if the actor did not exist yet. Messages are counted over the preceding `spanUs`. */
@@ -37,16 +41,19 @@ export function summarizeActor(
   if (record === undefined) return undefined
   const states = history.actorStates(address).filter(({ atUs }) => atUs <= us)
   const previousStateIndex = states.findLastIndex(({ state }) => state !== record.state)
+  const sinceUs = states[previousStateIndex + 1]?.atUs ?? record.atUs
   const restarts = states.filter(({ state }, index) => state !== 'down' && states[index - 1]?.state === 'down').length
   const notes = history
     .eventsBetween(us - logLookbackUs, us)
     .filter((event): event is NoteRecord => event.what === 'note' && event.address === address)
   return {
     record: { ...record, facts: currentFactsOf(history, record, us) },
-    sinceUs: states[previousStateIndex + 1]?.atUs ?? record.atUs,
+    sinceUs,
+    isSinceExact: previousStateIndex >= 0 || history.sinceUs === 0 || sinceUs > history.sinceUs,
     restarts,
     notes: notes.slice(-notesMax).reverse(),
-    peers: peersOf(history, address, us, spanUs)
+    peers: peersOf(history, address, us, spanUs),
+    hasAllMessages: hasAllMessages(history, { fromUs: us - spanUs, toUs: us })
   }
 }
 
@@ -66,11 +73,11 @@ function peersOf(history: ClusterHistory, address: string, us: number, spanUs: n
     peers.set(name, found)
     return found
   }
-  for (const { from, to } of history.messagesBetween(us - spanUs, us).slice(-messagesMax)) {
-    if (from === address) peerFor(to).sent++
-    else if (to === address) peerFor(from).received++
+  for (const { from, to, sentUs, atUs, isLost } of history.messagesBetween(us - spanUs, us)) {
+    if (from === address && sentUs >= us - spanUs) peerFor(to).sent++
+    if (to === address && atUs <= us && isLost !== true) peerFor(from).received++
   }
-  return [...peers.values()].sort((a, b) => b.sent + b.received - a.sent - a.received).slice(0, peersMax)
+  return [...peers.values()].sort((a, b) => b.sent + b.received - a.sent - a.received)
 }
 
 /** Formats the non-empty fields, such as "address 127.0.0.1, port 6443". */

@@ -14,6 +14,7 @@ import {
 } from '../../../../observability/history/why/index.js'
 import type { MessageRecord } from '../../../../runtime/trace/index.js'
 import { isDashboardMessage } from '../shorten-actor-names.js'
+import { gapsIn } from './diagram.js'
 import { deliveredRevisionOf, findWrite, watchRevisionsOf, writtenRevisionOf } from './message-revision-links.js'
 import { apiCallOf } from './parse-api-request.js'
 import { findRequestEffects, type RequestEffect } from './request-effects.js'
@@ -22,8 +23,10 @@ import { carriesRevision, type MessageHighlight, messagesOfSteps } from './step-
 export interface CausalChain extends MessageHighlight {
   readonly selected: MessageRecord
   readonly ids: ReadonlySet<number>
-  /** False if the list of consequences was cut off at `consequencesMax`. */
+  /** False if the search for causes or consequences stopped at one of its limits. */
   readonly isComplete: boolean
+  /** Whether a message of the chain may be in a gap of the record. */
+  readonly hasGaps: boolean
 }
 
 const causesMax = 400
@@ -38,8 +41,19 @@ export function causalChainOf(history: ClusterHistory, id: number): CausalChain 
   const selected = history.message(id)
   if (selected === undefined) return undefined
   const { caused, isComplete } = new ConsequenceSearch(history, selected).run()
-  const messages = [...new Set([...causesOf(history, selected), ...caused])].sort((a, b) => a.atUs - b.atUs)
-  return { selected, messages, ids: new Set(messages.map(message => message.id)), isComplete }
+  const causes = causesOf(history, selected)
+  const messages = [...new Set([...causes, ...caused])].sort((a, b) => a.atUs - b.atUs)
+  const searched = {
+    fromUs: (messages[0] as MessageRecord).sentUs,
+    toUs: (messages.at(-1) as MessageRecord).atUs + idleUsMax
+  }
+  return {
+    selected,
+    messages,
+    ids: new Set(messages.map(message => message.id)),
+    isComplete: isComplete && causes.length < causesMax,
+    hasGaps: gapsIn(history.gaps, searched).length > 0
+  }
 }
 
 function messagesFrom(history: ClusterHistory, { atUs }: MessageRecord, count: number): MessageRecord[] {

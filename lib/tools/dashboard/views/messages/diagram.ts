@@ -212,6 +212,10 @@ export function gapsIn(gaps: readonly GapRecord[], { fromUs, toUs }: TimeSpan): 
   return found.reverse()
 }
 
+/** Whether every message of the span is in the history. */
+export const hasAllMessages = (history: ClusterHistory, span: TimeSpan): boolean =>
+  Math.max(0, span.fromUs) >= history.sinceUs && gapsIn(history.gaps, span).length === 0
+
 // Time --------------------------------------------------------------------------------------------------------
 
 /** Formats a tick label with enough digits to distinguish it from the next tick. See `formatMoment` for `originUs`. */

@@ -5,7 +5,7 @@
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
 import type { MessageRecord } from '../../../../runtime/trace/index.js'
 import { createNameShortener } from '../shorten-actor-names.js'
-import { participantOf } from './diagram.js'
+import { gapsIn, participantOf } from './diagram.js'
 
 export interface LatencyShare {
   /**
@@ -18,12 +18,11 @@ export interface LatencyShare {
 
 export interface LatencyBreakdown {
   readonly totalUs: number
-  /** The contributions, longest first. Very short ones are left out. */
+  /** The contributions, longest first. Very short ones are left out, and all are if the path is not known. */
   readonly waits: readonly LatencyShare[]
 }
 
 const hopsMax = 1_000
-const messagesMax = 20_000 // The maximum number of messages to scan for each response.
 const waitsMax = 6
 const shareMin = 0.02
 const httpRequestIdPattern = / by \S+ \((\d+)\)$/
@@ -32,6 +31,8 @@ const httpRequestIdPattern = / by \S+ \((\d+)\)$/
 export function breakDownLatency(history: ClusterHistory, request: MessageRecord): LatencyBreakdown | undefined {
   const response = findResponse(history, request)
   if (response === undefined) return undefined
+  const totalUs = history.time.latencyUs(request.sentUs, response.atUs)
+  if (gapsIn(history.gaps, { fromUs: request.sentUs, toUs: response.atUs }).length > 0) return { totalUs, waits: [] }
   const name = createNameShortener(history, response.atUs)
   const sums = new Map<string, LatencyShare>()
   const add = (text: string, fromUs: number, toUs: number): void => {
@@ -48,7 +49,7 @@ export function breakDownLatency(history: ClusterHistory, request: MessageRecord
     message = previous
   }
   add(deliveryLabel(request), request.sentUs, request.atUs)
-  const totalUs = history.time.latencyUs(request.sentUs, response.atUs)
+  if (message !== request) return { totalUs, waits: [] }
   const waits = [...sums.values()].filter(({ us }) => us >= totalUs * shareMin).sort((a, b) => b.us - a.us)
   return { totalUs, waits: waits.slice(0, waitsMax) }
 }
@@ -78,7 +79,7 @@ function lastReceivedBeforeResponse(
   const ids = new Set([request.id])
   const first = history.messageCountAt(request.atUs - 1)
   let last: MessageRecord | undefined
-  for (let index = first; index < Math.min(messages.length, first + messagesMax); index++) {
+  for (let index = first; index < messages.length; index++) {
     const message = messages[index] as MessageRecord
     if (message.atUs > response.sentUs) break
     if (!ids.has(message.cause)) continue

@@ -10,12 +10,11 @@ function exchange(atUs: number, tookUs: number, text: string): TraceRecord[] {
   return [ask, message(atUs + tookUs, 'b/apiserver', 'a/x', 'answer', '', { cause: ask.id })]
 }
 
-t.test('read and write latencies are charted separately, and unmatched responses are left out of both', t => {
+t.test('read and write latencies are charted separately', t => {
   const records = [
     ...exchange(0, 1_000, 'GET /api/v1/pods'),
     ...exchange(second, 3_000, 'GET /api/v1/pods'),
     ...exchange(second, 9_000, 'POST /api/v1/pods'),
-    message(second, 'b/apiserver', 'a/x', 'answer', '', { cause: 999_999 }),
     message(second, 'b/apiserver', 'a/x', 'tell', '', { isLost: true })
   ]
   const { charts } = buildLoadCharts(historyFrom(records), 0, 2 * second)
@@ -23,7 +22,7 @@ t.test('read and write latencies are charted separately, and unmatched responses
     charts.map(({ title }) => title),
     ['Messages', 'API writes', 'API reads']
   )
-  t.equal(charts[0]?.summary, '8 messages, 1 lost')
+  t.equal(charts[0]?.summary, '7 messages, 1 lost')
   t.equal(charts[2]?.summary, '2 responses: median 1 ms, p99 3 ms')
   t.strictSame(
     charts[2]?.lines[1]?.values.filter(value => value !== undefined),
@@ -36,8 +35,37 @@ t.test('the count of unrecorded messages is spread over the gap in the recording
   const gap = { what: 'gap', sinceUs: second, atUs: 3 * second, messages: 400 } as const
   const [chart] = buildLoadCharts(historyFrom([message(5, 'a/x', 'b/y'), gap]), 0, 4 * second).charts
   t.equal(chart?.summary, '401 messages, 400 not recorded')
-  const values = [15, 60, 100].map(bucket => Math.round(chart?.lines[0]?.values[bucket] ?? -1))
-  t.strictSame(values, [0, 200, 0])
+  const valuesOf = line => [15, 60, 100].map(bucket => Math.round(line.values[bucket] ?? -1))
+  t.strictSame(valuesOf(chart.lines[0]), [0, -1, 0])
+  t.strictSame(valuesOf(chart.gaps.line), [-1, 200, -1])
+  const [partial] = buildLoadCharts(historyFrom([message(5, 'a/x', 'b/y'), gap]), 0, 2 * second).charts
+  t.equal(partial.summary, 'at least 1 message', 'a gap that is partly outside the range is not counted')
+  t.end()
+})
+
+t.test('a period that lacks a message or its contents has no percentiles', t => {
+  const complete = exchange(0, 1_000, 'POST /api/v1/pods')
+  const sampled = exchange(5 * second, 9_000, 'POST /api/v1/pods')
+  const atUs = 5 * second + 20_000
+  const rows = [
+    ['a gap', [{ what: 'gap', sinceUs: 4 * second, atUs: 7 * second - 1, messages: 400 }], '3 s'],
+    ['a response without its request', [message(atUs, 'b/apiserver', 'a/x', 'answer', '', { cause: 999_999 })], '1 s'],
+    ['a request without contents', exchange(atUs, 1_000, ''), '1 s']
+  ] as const
+  for (const [name, missing, length] of rows) {
+    const { charts } = buildLoadCharts(historyFrom([...complete, ...sampled, ...missing]), 0, 120 * second)
+    const { summary, lines, gaps } = charts.find(({ title }) => title === 'API writes')
+    t.equal(summary, `not fully recorded for ${length}; outside the gaps, 1 response: median 1 ms, p99 1 ms`, name)
+    t.strictSame([lines[0].values[5], gaps.isGap[5], gaps.line.values[5]], [undefined, true, 9_000], name)
+  }
+  t.end()
+})
+
+t.test('the chart of writes shows a gap even if no write was recorded', t => {
+  const server = { what: 'actor', atUs: 0, address: 'b/apiserver', actor: 'apiserver', state: 'running', facts: {} }
+  const gap = { what: 'gap', sinceUs: 0, atUs: 12 * second, messages: 400 }
+  const { charts } = buildLoadCharts(historyFrom([server, gap] as TraceRecord[]), 0, 12 * second)
+  t.hasStrict(charts[1], { title: 'API writes', summary: 'not fully recorded for 12 s' })
   t.end()
 })
 
@@ -57,8 +85,10 @@ t.test('thread utilization is computed between reports, and skips the interval w
   t.strictSame([values[10], values[60], values[110]], [0.5, undefined, 1])
   t.hasStrict(
     charts.slice(2).map(({ summary }) => summary),
-    ['peak 7', 'peak 1 MiB']
+    ['peak 7, measured once a second', 'peak 1 MiB, measured once a second']
   )
+  const long = buildLoadCharts(historyFrom(records), 0, 600 * second).charts
+  t.strictSame([long[1].lines[0].values[0], long[2].lines[0].values[0]], [0.75, 7], 'a wide bucket uses all reports')
   t.end()
 })
 
@@ -83,7 +113,7 @@ t.test('API requests without recorded contents get their own chart, separate fro
     2 * second
   )
   t.match(charts.slice(1), [
-    { title: 'API reads', summary: /^1 responses?: median 3 ms, p99 3 ms$/ },
+    { title: 'API reads', summary: /outside the gaps, 1 response: median 3 ms, p99 3 ms$/ },
     { title: 'API requests without recorded contents', summary: /median 1 ms.*neither reads nor writes/ }
   ])
   t.end()

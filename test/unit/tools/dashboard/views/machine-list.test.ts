@@ -249,6 +249,16 @@ t.test('an actor summary has its state, restarts, peers and log records', async 
     notes: { length: 0 }
   })
   t.equal(summarizeActor(history, 'x/store', 40, 100), undefined)
+  t.hasStrict(known, { hasAllMessages: true, isSinceExact: true })
+  history.add(Array.from({ length: 25_000 }, (_, index) => message(100 + index, 'c/flooder', 'a/store')))
+  history.add([{ ...message(200, 'c/flooder', 'a/store'), isLost: true }])
+  t.strictSame(summarizeActor(history, 'a/store', 30_000, 30_000).peers[0], {
+    address: 'c/flooder',
+    sent: 0,
+    received: 25_000
+  })
+  history.add([{ what: 'gap', sinceUs: 50, atUs: 60, messages: 1 }])
+  t.hasStrict(summarizeActor(history, 'a/store', 30_000, 30_000), { hasAllMessages: false })
 })
 
 t.test('times, durations, lists and names are formatted for display', async t => {

@@ -53,6 +53,12 @@ function LoadView({ dashboard }: { readonly dashboard: DashboardState }) {
           hoverPosition={hoverPosition}
         />
       ))}
+      {charts.some(({ gaps }) => gaps !== undefined) && (
+        <p class="soft">
+          A shaded period lacks some messages or their contents, so it has no percentiles. Its dotted line is the
+          average rate, or the slowest response that was recorded.
+        </p>
+      )}
       {!hasThreads && (
         <p class="soft">
           Only a running cluster reports threads, mailboxes and memory. In a simulation, these charts show the time in
@@ -77,7 +83,7 @@ const width = 1000
 const height = 100
 
 function Graph({ dashboard, chart, fromUs, toUs, marks, hoverPosition }: GraphProps) {
-  const { title, unit, lines, summary } = chart
+  const { title, unit, lines, gaps, summary } = chart
   const scale = scaleOf(chart)
   const pointerFraction = (event: MouseEvent): number => {
     const { left, width: pixels } = (event.currentTarget as Element).getBoundingClientRect()
@@ -107,6 +113,7 @@ function Graph({ dashboard, chart, fromUs, toUs, marks, hoverPosition }: GraphPr
           }}
           onClick={event => dashboard.seekTo(fromUs + pointerFraction(event) * (toUs - fromUs))}
         >
+          {gaps !== undefined && <path class="gaps" d={gapsPath(gaps.isGap)} />}
           {marks.map((mark, index) => (
             <path
               key={`${mark.atUs} ${index}`}
@@ -122,6 +129,7 @@ function Graph({ dashboard, chart, fromUs, toUs, marks, hoverPosition }: GraphPr
             ))
           )}
           {unit === 'time' && <path class="halves" d={pathOf(lines[1]?.values ?? [], scale.yOf)} />}
+          {gaps !== undefined && <path class="in-gaps" d={pathOf(gaps.line.values, scale.yOf)} />}
           {at !== undefined && <path class="pointer" d={`M${at * width} 0V${height}`} />}
         </svg>
       </div>
@@ -132,16 +140,19 @@ function Graph({ dashboard, chart, fromUs, toUs, marks, hoverPosition }: GraphPr
 /** Formats the value of each line at the given position, together with any action near that time. */
 function describeValuesAt(
   at: number,
-  { lines, unit }: Chart,
+  chart: Chart,
   fromUs: number,
   toUs: number,
   marks: readonly ChartMarker[]
 ): string {
   const atUs = fromUs + at * (toUs - fromUs)
-  const values = lines.flatMap(({ name, values }) => {
-    const value = values[Math.min(values.length - 1, Math.floor(at * values.length))]
-    return value === undefined ? [] : [`${name} ${formatChartValue(value, unit)}`]
+  const valueAt = <T,>(values: readonly T[]): T | undefined =>
+    values[Math.min(values.length - 1, Math.floor(at * values.length))]
+  const values = allLinesOf(chart).flatMap(({ name, values }) => {
+    const value = valueAt(values)
+    return value === undefined ? [] : [`${name} ${formatChartValue(value, chart.unit)}`]
   })
+  if (valueAt(chart.gaps?.isGap ?? [])) values.unshift('not fully recorded')
   const nearbyMark = marks.find(mark => Math.abs(mark.atUs - atUs) < (toUs - fromUs) / 150)
   return [
     formatDisplayTime(atUs, toUs - fromUs),
@@ -149,6 +160,8 @@ function describeValuesAt(
     ...(nearbyMark === undefined ? [] : [nearbyMark.text])
   ].join(' · ')
 }
+
+const allLinesOf = ({ lines, gaps }: Chart): Chart['lines'] => (gaps === undefined ? lines : [...lines, gaps.line])
 
 interface Scale {
   readonly min: number
@@ -159,8 +172,9 @@ interface Scale {
 /**
  * Returns the chart's vertical scale. Durations use a logarithmic scale, because they differ by orders of magnitude.
  */
-function scaleOf({ lines, unit }: Chart): Scale {
-  const values = lines.flatMap(line => line.values.filter(value => value !== undefined))
+function scaleOf(chart: Chart): Scale {
+  const { unit } = chart
+  const values = allLinesOf(chart).flatMap(line => line.values.filter(value => value !== undefined))
   const max = Math.max(unit === 'share' ? 1 : 0, ...values) || 1
   const low = height - 1
   if (unit !== 'time') return { min: 0, max, yOf: value => low - (value / max) * (height - 4) }
@@ -182,6 +196,12 @@ function latencyBarsPath([p99, median]: Chart['lines'], yOf: Scale['yOf']): stri
         : `M${((index + 0.5) * step).toFixed(1)} ${yOf(value).toFixed(1)}V${(yOf(high) - 1).toFixed(1)}`
     })
     .join('')
+}
+
+/** Returns the SVG path that fills the buckets of the gaps. */
+function gapsPath(isGap: readonly boolean[]): string {
+  const step = width / isGap.length
+  return isGap.map((isFilled, index) => (isFilled ? `M${index * step} 0h${step}V${height}h${-step}z` : '')).join('')
 }
 
 /** Returns the SVG path of a line, with gaps where there is no data. */

@@ -6,6 +6,7 @@ import {
   breakDownLatency,
   type CausalChain,
   type ChainStep,
+  formatRecordedCount,
   type LatencyBreakdown,
   summarizeChain
 } from '../../../views/index.js'
@@ -25,6 +26,7 @@ export function ChainPanel({ dashboard, chain, focusedId, onFit }: ChainProps) {
   const summary = useMemo(() => summarizeChain(dashboard.history, chain), [chain])
   const latency = useMemo(() => breakDownLatency(dashboard.history, chain.selected), [chain])
   const { steps, omittedCount, eventWriteCount } = summary
+  const isExact = chain.isComplete && !chain.hasGaps
   const startUs = steps[0]?.atUs ?? chain.selected.sentUs
   const endUs = chain.messages.at(-1)?.atUs ?? startUs
   const stop = (): void => {
@@ -40,7 +42,7 @@ export function ChainPanel({ dashboard, chain, focusedId, onFit }: ChainProps) {
       </header>
       <p class="soft summary">
         <span>
-          {chain.messages.length} messages in {formatLatency(startUs, endUs)}
+          {formatRecordedCount(chain.messages.length, 'message', isExact)} in {formatLatency(startUs, endUs)}
         </span>
         <button type="button" onClick={() => onFit(startUs, Math.max(...steps.map(({ untilUs }) => untilUs)))}>
           Zoom to fit
@@ -60,8 +62,14 @@ export function ChainPanel({ dashboard, chain, focusedId, onFit }: ChainProps) {
         ))}
       </ol>
       {omittedCount > 0 && <p class="soft">and {omittedCount} more steps</p>}
-      {eventWriteCount > 0 && <p class="soft">Events written: {eventWriteCount}</p>}
+      {eventWriteCount > 0 && (
+        <p class="soft">
+          Events written: {isExact ? '' : 'at least '}
+          {eventWriteCount}
+        </p>
+      )}
       {!chain.isComplete && <p class="soft">The chain is too long to show in full.</p>}
+      {chain.hasGaps && <p class="soft">Some messages of this time were not recorded, so steps may be missing.</p>}
     </aside>
   )
 }

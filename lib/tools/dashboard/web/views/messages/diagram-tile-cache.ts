@@ -71,7 +71,13 @@ export class TileCache {
     const visible: { readonly atUs: number; readonly tile: Tile }[] = []
     for (let at = Math.floor(fromUs / tileUs); at * tileUs < toUs; at++)
       visible.push({ atUs: at * tileUs, tile: this.#tile(at, columnUs, settings, nowMs) })
-    const count = visible.reduce((sum, { tile }) => sum + tile.count, 0)
+    let count = 0
+    for (const { atUs, tile } of visible) {
+      const isInside = atUs >= fromUs && atUs + tileUs <= toUs + 1
+      count += isInside
+        ? tile.count
+        : this.#countMatches(Math.max(atUs, fromUs), Math.min(atUs + tileUs - 1, toUs), settings)
+    }
     const allHaveArrows = visible.every(({ tile }) => tile.arrows !== undefined)
     const arrows = allHaveArrows ? visible.flatMap(({ tile }) => tile.arrows ?? []) : []
     return {
@@ -85,6 +91,13 @@ export class TileCache {
         }
       }
     }
+  }
+
+  /** The tiles at both ends reach beyond the range, so their own counts are too high. */
+  #countMatches(fromUs: number, toUs: number, { matches }: TileSettings): number {
+    const history = this.#history
+    return history.messages.slice(history.messageCountAt(fromUs - 1), history.messageCountAt(toUs)).filter(matches)
+      .length
   }
 
   #tile(at: number, columnUs: number, settings: TileSettings, nowMs: number): Tile {

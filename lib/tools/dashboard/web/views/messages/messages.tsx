@@ -3,10 +3,11 @@
 
 import { signal, useComputed, useSignal } from '@preact/signals'
 import { useEffect, useMemo } from 'preact/hooks'
-import { formatCount } from '../../../../../runtime/std/index.js'
 import {
   type CausalChain,
   causalChainOf,
+  formatRecordedCount,
+  hasAllMessages,
   type MessageHighlight,
   type MessageTopic,
   messagesOfSteps,
@@ -105,7 +106,8 @@ function TimeDiagram({ dashboard }: { readonly dashboard: DashboardState }) {
         />
       )}
       <MessageList dashboard={dashboard} filter={filter}>
-        {formatCount(count, 'message')} in {formatElapsed(fromUs, toUs)}
+        {formatRecordedCount(count, 'message', hasAllMessages(dashboard.history, { fromUs, toUs }))} in{' '}
+        {formatElapsed(fromUs, toUs)}
         {isAggregated && ': each stroke combines many messages; click to zoom in'}
         {!isAggregated && count > 0 && '; idle actors are hidden'}
       </MessageList>

@@ -323,6 +323,7 @@ function Events({ dashboard, objects, object, us }: Omit<DetailsProps, 'name'> &
               )
             }
           )}
+        {events.length > eventsMax && <li class="soft">and {events.length - eventsMax} more</li>}
       </ul>
     </>
   )

@@ -22,13 +22,14 @@ export function Campaigns({ dashboard }: { readonly dashboard: DashboardState })
     newest.outcome === 'open'
       ? displayed.find(campaign => campaign === newest)
       : (displayed.findLast(campaign => campaign.outcome === 'elected') ?? newest)
+  const isCutShort = campaigns.length > displayedMax || dashboard.history.gaps.length > 0
   const others = displayed.filter(campaign => campaign !== first).reverse()
   return (
     <section class="campaigns" aria-label="Elections">
       {first !== undefined && <CampaignCard dashboard={dashboard} campaign={first} />}
       {others.length > 0 && (
         <details>
-          <summary>{formatCount(others.length, 'other election')}</summary>
+          <summary>{formatCount(others.length, isCutShort ? 'other recent election' : 'other election')}</summary>
           {others.map(campaign => (
             <CampaignCard key={`${campaign.candidate} ${campaign.atUs}`} dashboard={dashboard} campaign={campaign} />
           ))}
