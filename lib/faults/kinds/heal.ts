@@ -17,7 +17,8 @@ export const heal: FaultKind<'heal', { readonly all?: boolean }> = {
   },
   sentence(fault) {
     const [target] = fault.targets
-    if (target === undefined) return 'You heal everything'
+    if (fault.all === true) return 'You heal everything'
+    if (target === undefined) return 'You heal all faults except those that keep a component down or paused'
     return target.includes('/') ? `You heal ${target}` : `You heal the link between ${formatLinkEnds(fault)}`
   }
 }
