@@ -58,8 +58,11 @@ function serverErrorProblems(servers: readonly ActorFacts[]): Problem[] {
   if (reports.length === 0) return []
   const codes = wordsOf(reports, 'failedCodes').join(' and ')
   const faults = wordsOf(reports, 'failedByFaults').join(' and ')
-  const advice = faults === '' ? 'repair what the error names' : `heal the fault ${faults}`
-  const text = `the API fails requests with ${codes}: ${advice}`
+  // The facts outlast the last failure by a few seconds, and only a fault is known to go on.
+  const text =
+    faults === ''
+      ? `the API has failed requests with ${codes} in the last few seconds`
+      : `the API fails requests with ${codes}: heal the fault ${faults}`
   const detail = `${totalOf(reports, 'failedRequests')} requests failed. The latest was ${reports[0]?.failedExample}`
   return [{ kind: 'requests', subject: 'requests', level: 'bad', text, detail }]
 }
