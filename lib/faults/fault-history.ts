@@ -14,7 +14,7 @@ import type { ComponentInfo } from './targets/topology.js'
 /** A fault on more links than this is recorded by its first side, as if that were cut off from all machines. */
 const linksMax = 200
 const targetsMax = 1_000
-const podsMax = 50
+export const recordedPodsMax = 50
 
 export interface FaultStart {
   readonly actions: readonly HostAction[]
@@ -112,7 +112,9 @@ function targetsOf({ parts, machines, held, ways, sides }: AffectedTargets): str
 }
 
 const podsOf = ({ pods }: AffectedTargets): string[] | undefined =>
-  pods.length === 0 ? undefined : pods.slice(0, podsMax).map(({ namespace, name }) => `Pod/${namespace}/${name}`)
+  pods.length === 0
+    ? undefined
+    : pods.slice(0, recordedPodsMax).map(({ namespace, name }) => `Pod/${namespace}/${name}`)
 
 function conditionsOf(active: ActiveFault): FaultConditions {
   const conditions = emptyConditions()

@@ -17,6 +17,7 @@ export {
   supervisorCommands
 } from './down-and-paused-actors.js'
 export { type FaultBase, FaultError, type FieldPath, NoLeaderError } from './fault.js'
+export { recordedPodsMax } from './fault-history.js'
 export type { FaultKind, ResolvedFault, TargetType } from './fault-kind-definition.js'
 export { type FaultMiss, warningLine, warningLines } from './fault-misses.js'
 export { faultOptionsOf, targetParametersOf } from './fault-parameters.js'
@@ -58,7 +59,7 @@ export { readFault } from './read-fault.js'
 export { isUnknownName } from './targets/components.js'
 export { targetNamesOf } from './targets/external-nodes.js'
 export { formatSuggestions } from './targets/name-suggestions.js'
-export { podPlaceMatcher } from './targets/pods.js'
+export { podPlaceMatcher, selectionMatcher } from './targets/pods.js'
 export { resolveTargets, topologyQueryFor } from './targets/resolve.js'
 export { isLabelTarget, splitRole, tryParseTarget } from './targets/syntax.js'
 export {

@@ -106,6 +106,7 @@ export interface WatchOptions extends Omit<ListOptions, 'limit' | 'continue'> {
 export interface WriteOptions extends CallOptions {
   readonly subresource?: string
   readonly dryRun?: boolean
+  readonly fieldManager?: string // Replaces the client's own manager.
   /**
    * Only these response fields and the metadata (without managedFields) are parsed. Other fields are missing, despite
    * the type.
@@ -380,7 +381,8 @@ export class ApiClient {
   }
 
   #query(options: WriteOptions): Query {
-    return { fieldManager: this.#options.fieldManager, dryRun: options.dryRun === true ? 'All' : undefined }
+    const fieldManager = options.fieldManager ?? this.#options.fieldManager
+    return { fieldManager, dryRun: options.dryRun === true ? 'All' : undefined }
   }
 
   #writeQuery(options: WriteOptions): string {

@@ -108,7 +108,15 @@ export { checkSizeLimits, nestingMax, valuesMax } from './size-limits.js'
 export type { GroupKind, GroupResource, Status } from './status-errors.js'
 export * as errors from './status-errors.js'
 export { StatusError } from './status-errors.js'
-export { difference, type FieldSet, hasPath, intersection, isEmptySet, pathTexts } from './structured-merge/index.js'
+export {
+  difference,
+  type FieldSet,
+  hasPath,
+  intersection,
+  isEmptySet,
+  pathTexts,
+  union
+} from './structured-merge/index.js'
 export * from './table.js'
 export { templatesEqual } from './template-equality.js'
 export { checkZoneName, zoneOffsetMinutes } from './time-zone.js'
