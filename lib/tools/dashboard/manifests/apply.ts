@@ -1,9 +1,10 @@
-// Applies YAML or JSON objects in order, like `kubectl apply --server-side`, and deletes objects.
+// Applies YAML or JSON objects in order, like `kubectl apply --server-side --force-conflicts`, and deletes objects.
 //
 // If the text cannot be parsed, nothing is applied. The first object that the API rejects stops the rest, and the
 // result lists what was applied.
 
 import { type ApiClient, type ApiResult, isNotFound, type Resource } from '../../../kubernetes/client/index.js'
+import type { ApiObject } from '../../../kubernetes/object/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import { firstNames } from '../../../runtime/std/index.js'
 import {
@@ -15,6 +16,7 @@ import {
   withoutServerFields
 } from '../../manifests/index.js'
 import { send } from './api-servers.js'
+import { adoptAppliedFields, applyManager } from './field-ownership.js'
 
 /** The outcome of an action, with a message for the user. */
 export interface ActionResult {
@@ -29,6 +31,7 @@ export interface ObjectRef {
 }
 
 const objectsMax = 1000
+const adoptAttemptsMax = 5
 const namespaceDefault = 'default'
 
 export function* applyText(api: ApiClient, text: string): Flow<ActionResult> {
@@ -37,7 +40,7 @@ export function* applyText(api: ApiClient, text: string): Flow<ActionResult> {
   const applied: string[] = []
   for (const object of objects) {
     const resource = yield* discoverResource(api, object)
-    const response = typeof resource === 'string' ? resource : yield* applyObject(api, resource, object, 'apply')
+    const response = typeof resource === 'string' ? resource : yield* applyAndAdopt(api, resource, object)
     const error = typeof response === 'string' ? response : response.ok ? undefined : response.error.message
     if (error !== undefined) {
       const appliedNote = applied.length === 0 ? '' : ` Before this error, ${formatApplied(applied)}.`
@@ -48,17 +51,39 @@ export function* applyText(api: ApiClient, text: string): Flow<ActionResult> {
   return { ok: true, text: `${formatApplied(applied)}.` }
 }
 
+/** Another writer can change the object between two of the requests, and then all are repeated. */
+function* applyAndAdopt(api: ApiClient, resource: Resource, object: ObjectRef): Flow<ApiResult<ApiObject>> {
+  for (let attempt = 1; ; attempt++) {
+    const applied = yield* applyObject(api, resource, object, 'apply')
+    if (!applied.ok) return applied
+    const { metadata } = applied.value
+    const entries = adoptAppliedFields(metadata.managedFields ?? [])
+    if (entries === undefined) return applied
+    const patch = [
+      { op: 'replace', path: '/metadata/managedFields', value: entries },
+      { op: 'replace', path: '/metadata/resourceVersion', value: metadata.resourceVersion }
+    ]
+    const adopted = yield* send(api, options => api.patch(resource, metadata, patch, { ...options, type: 'json' }))
+    if (adopted.ok) return yield* applyObject(api, resource, object, 'apply')
+    if (adopted.error.code !== 409 || attempt === adoptAttemptsMax) return adopted
+  }
+}
+
 function* applyObject(
   api: ApiClient,
   resource: Resource,
   object: ObjectRef,
   type: ApplyMethod
-): Flow<ApiResult<unknown>> {
+): Flow<ApiResult<ApiObject>> {
   const target = { name: object.metadata.name, namespace: object.metadata.namespace ?? namespaceDefault }
   const response = yield* send(api, options =>
     type === 'create'
       ? api.create(resource, { ...object, metadata: { ...object.metadata, ...target } }, options)
-      : api.patch(resource, target, object, { ...options, type, ...(type === 'apply' && { force: true }) })
+      : api.patch(resource, target, object, {
+          ...options,
+          type,
+          ...(type === 'apply' && { force: true, fieldManager: applyManager })
+        })
   )
   const fallback = response.ok ? undefined : fallbackAfter(type, response.error)
   return fallback === undefined ? response : yield* applyObject(api, resource, object, fallback)

@@ -80,3 +80,31 @@ t.test('each workload kind can be scaled and restarted exactly when kubectl allo
     text: /not found/
   })
 })
+
+t.test('an apply removes the fields that an earlier apply has set, whoever made it, and keeps all others', async t => {
+  const annotation = 'kubectl.kubernetes.io/last-applied-configuration'
+  const collection = '/api/v1/namespaces/default/configmaps'
+  const manifest = (name: string, data: object, metadata = {}) => ({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name, ...metadata },
+    data
+  })
+  const both = { kept: '1', dropped: '2' }
+  const annotations = { [annotation]: JSON.stringify(manifest('client-side', both)) }
+  await cluster.post(
+    `${collection}?fieldManager=kubectl-client-side-apply`,
+    manifest('client-side', both, { annotations })
+  )
+  const appliers = ['kubectl', 'kabuki-experiment', 'kabuki-page']
+  for (const name of [...appliers, 'helm'])
+    await cluster.patch(`${collection}/${name}?fieldManager=${name}`, 'apply-patch+yaml', manifest(name, both))
+  for (const name of ['client-side', ...appliers, 'helm']) {
+    await cluster.patch(`${collection}/${name}?fieldManager=other`, 'merge-patch+json', { data: { patched: '3' } })
+    t.hasStrict(await apply(JSON.stringify(manifest(name, { kept: '1' }))), { ok: true })
+    const { data } = (await cluster.get(`${collection}/${name}`)).body
+    t.strictSame(data, { ...(name === 'helm' ? both : { kept: '1' }), patched: '3' }, name)
+  }
+  const { metadata } = (await cluster.get(`${collection}/client-side`)).body
+  t.strictSame(JSON.parse(metadata.annotations[annotation]).data, { kept: '1' }, 'kubectl apply can take over again')
+})
