@@ -7,6 +7,7 @@ import type { ClusterHistory } from '../../../../observability/history/cluster/i
 import { actorNameOf, formatDurationUs } from '../../../../observability/history/story/index.js'
 import type { GapRecord, MessageRecord } from '../../../../runtime/trace/index.js'
 import { formatRecordedCount } from '../formatting.js'
+import { httpRequestIdOf } from '../messages/parse-api-request.js'
 import { type Chart, perBucket, type TimeBuckets } from './chart.js'
 
 /** The contents of messages are not recorded while the dashboard is closed, or if there are too many. */
@@ -39,12 +40,13 @@ export function latencyCharts(
   const markGap = (titles: readonly string[], index: number): void => {
     for (const title of titles) bucketOf(title, index).isGap = true
   }
+  const findHttpRequest = indexHttpRequests(history, buckets.toUs)
   for (const message of messages) {
-    const index = message.kind === 'answer' && message.isLost !== true ? buckets.bucketOf(message.atUs) : -1
+    const index = isResponse(message) ? buckets.bucketOf(message.atUs) : -1
     if (index === -1) continue
-    const request = history.message(message.cause)
+    const request = message.kind === 'answer' ? history.message(message.cause) : findHttpRequest(message)
     if (request === undefined) markGap(titlesByActor.get(actorNameOf(message.from)) ?? [], index)
-    if (request?.kind !== 'ask' || request.to !== message.from || request.from !== message.to) continue
+    if (request?.to !== message.from || request.from !== message.to) continue
     const title = titleOf(request)
     if (title === undefined) continue
     if (title === unrecordedTitle) markGap(apiTitles, index)
@@ -59,10 +61,25 @@ export function latencyCharts(
     .map(([title, all]) => latencyChart(title, all, buckets.bucketUs))
 }
 
+/** A response that is streamed, like that of a watch, has no `respond`. */
+const isResponse = ({ kind, type, isLost }: MessageRecord): boolean =>
+  isLost !== true && (kind === 'answer' || (kind === 'tell' && type === 'respond'))
+
+/** Returns a function that finds the HTTPS request of a response. A server that restarts uses its IDs again. */
+function indexHttpRequests(history: ClusterHistory, untilUs: number) {
+  const requests = history.streamMessages(untilUs).filter(({ type }) => type === 'httpRequest')
+  const byId = Map.groupBy(requests, request => `${request.to} ${httpRequestIdOf(request)}`)
+  return (response: MessageRecord): MessageRecord | undefined => {
+    const id = httpRequestIdOf(response)
+    if (id === undefined) return undefined
+    return byId.get(`${response.from} ${id}`)?.findLast(({ atUs }) => atUs <= response.atUs)
+  }
+}
+
 /** Returns undefined for internal requests that are not charted. */
 function titleOf({ to, type, text }: MessageRecord): string | undefined {
   const actor = actorNameOf(to)
-  if (actor === 'apiserver' && type === 'request') {
+  if (actor === 'apiserver' && (type === 'request' || type === 'httpRequest')) {
     if (text === '') return unrecordedTitle
     return text.startsWith('GET ') ? 'API reads' : 'API writes'
   }

@@ -1,4 +1,4 @@
-// Charts the number of messages. A gap tells how many messages it lacks, but not their times, so its rate is an average.
+// Charts the number of messages. A gap tells how many messages it lacks, but not when, so its rate is an average.
 
 import type { GapRecord, MessageRecord } from '../../../../runtime/trace/index.js'
 import { formatRecordedCount, formatThousands } from '../formatting.js'

@@ -6,6 +6,7 @@ import type { ClusterHistory } from '../../../../observability/history/cluster/i
 import type { MessageRecord } from '../../../../runtime/trace/index.js'
 import { createNameShortener } from '../shorten-actor-names.js'
 import { gapsIn, participantOf } from './diagram.js'
+import { httpRequestIdOf } from './parse-api-request.js'
 
 export interface LatencyShare {
   /**
@@ -25,7 +26,6 @@ export interface LatencyBreakdown {
 const hopsMax = 1_000
 const waitsMax = 6
 const shareMin = 0.02
-const httpRequestIdPattern = / by \S+ \((\d+)\)$/
 
 /** Returns undefined if the message is not a request or has no response yet. */
 export function breakDownLatency(history: ClusterHistory, request: MessageRecord): LatencyBreakdown | undefined {
@@ -90,13 +90,13 @@ function lastReceivedBeforeResponse(
 }
 
 function findResponse(history: ClusterHistory, request: MessageRecord): MessageRecord | undefined {
-  const { id, kind, type, from, to, text, atUs } = request
-  const httpRequestId = httpRequestIdPattern.exec(text)?.[1]
+  const { id, kind, type, from, to, atUs } = request
+  const httpRequestId = httpRequestIdOf(request)
   if (kind !== 'ask' && (type !== 'httpRequest' || httpRequestId === undefined)) return undefined
   const isResponse = (message: MessageRecord): boolean =>
     kind === 'ask'
       ? message.cause === id && (message.kind === 'answer' || message.kind === 'failure')
-      : message.type === 'respond' && message.text.startsWith(`id ${httpRequestId},`)
+      : message.type === 'respond' && httpRequestIdOf(message) === httpRequestId
   const { messages } = history
   for (let index = history.messageCountAt(atUs - 1); index < messages.length; index++) {
     const message = messages[index] as MessageRecord

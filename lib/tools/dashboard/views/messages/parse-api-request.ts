@@ -58,3 +58,7 @@ export function apiCallOf({ kind, type, text }: MessageRecord): ApiCall | undefi
 /** Returns the store key, such as `pods/default/web-1`, or as much of it as the path specifies. */
 export const keyOfCall = ({ resource: kind, namespace, name }: ApiCall): string =>
   [kind, namespace, name].filter(Boolean).join('/')
+
+/** Returns the ID that ties an HTTPS request to its `respond`, or undefined if the text was not recorded. */
+export const httpRequestIdOf = ({ type, text }: MessageRecord): string | undefined =>
+  (type === 'httpRequest' ? / by .+ \((\d+)\)$/ : /^id (\d+),/).exec(text)?.[1]

@@ -61,6 +61,23 @@ t.test('a period that lacks a message or its contents has no percentiles', t => 
   t.end()
 })
 
+t.test('a write over HTTPS, as kubectl makes it, is charted with the others', t => {
+  const overHttps = (id: number, atUs: number, tookUs: number, text: string) => [
+    message(atUs, 'b/apiserver:http', 'b/apiserver', 'tell', `${text} by kubectl (${id})`, {
+      type: 'httpRequest',
+      sentUs: atUs
+    }),
+    message(atUs + tookUs, 'b/apiserver', 'b/apiserver:http', 'tell', `id ${id}, status 200`, { type: 'respond' })
+  ]
+  const records = [...overHttps(1, 10, 2 * second, 'PATCH /api/v1/nodes/a'), ...overHttps(2, 20, 1_000, 'GET /api')]
+  const { charts } = buildLoadCharts(historyFrom(records), 0, 3 * second)
+  t.strictSame(
+    charts.slice(1).map(({ summary }) => summary),
+    ['1 response: median 2 s, p99 2 s', '1 response: median 1 ms, p99 1 ms']
+  )
+  t.end()
+})
+
 t.test('the chart of writes shows a gap even if no write was recorded', t => {
   const server = { what: 'actor', atUs: 0, address: 'b/apiserver', actor: 'apiserver', state: 'running', facts: {} }
   const gap = { what: 'gap', sinceUs: 0, atUs: 12 * second, messages: 400 }
