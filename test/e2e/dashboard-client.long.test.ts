@@ -1,13 +1,12 @@
 // Tests in a browser that the dashboard and the playground change objects as kubectl does, and act once for a click.
 
-import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { serveSite } from '../../bin/commands/playground/site-server.js'
 import { playgroundSite } from '../../bin/commands/playground/static-site.js'
-import { openChromium, unlessChromium } from '../unit/tools/dashboard/browser.js'
-import { TestCluster, until } from './cli-cluster-harness.js'
+import { unlessChromium } from '../unit/tools/dashboard/browser.js'
+import { Tab, timeoutMs } from '../unit/tools/dashboard/tab.js'
+import { portStart, TestCluster, until } from './cli-cluster-harness.js'
 
-const timeoutMs = 120_000
 const options = { ...unlessChromium, timeout: 10 * timeoutMs }
 const manifests = `apiVersion: v1
 kind: Secret
@@ -17,62 +16,6 @@ stringData: { first: one, second: private-value }
 const secretValue = btoa('private-value')
 
 t.setTimeout(2 * options.timeout)
-
-class Tab {
-  readonly page: Page
-
-  static async open(t: Test, url: string): Promise<Tab> {
-    const browser = await openChromium()
-    t.teardown(() => browser.close())
-    const page = await browser.newPage({ viewport: { width: 1280, height: 800 } })
-    page.setDefaultTimeout(timeoutMs)
-    page.on('pageerror', error => t.fail(error.message))
-    await page.goto(url)
-    return new Tab(page)
-  }
-
-  constructor(page: Page) {
-    this.page = page
-  }
-
-  button = (name: string | RegExp) => this.page.getByRole('button', { name, exact: true })
-  press = (name: string | RegExp) => this.button(name).click()
-  see = (text: string | RegExp) => this.page.getByText(text).first().waitFor()
-  search = (text: string) => this.page.getByRole('searchbox', { name: 'Search objects' }).fill(text)
-
-  get editor() {
-    return this.page.locator('.draft textarea')
-  }
-
-  async select(object: string): Promise<void> {
-    await this.press('All')
-    await this.search(object)
-    await this.page.getByRole('treeitem').filter({ hasText: object }).first().click()
-  }
-
-  async replace(pattern: string | RegExp, text: string): Promise<void> {
-    await this.editor.fill((await this.editor.inputValue()).replace(pattern, text))
-  }
-
-  /** Returns the selected object as *Edit* shows it. */
-  async read(): Promise<string> {
-    await this.press('Edit')
-    const text = await this.editor.inputValue()
-    await this.press('Discard')
-    return text
-  }
-
-  async scale(replicas: number): Promise<void> {
-    await this.page.getByRole('spinbutton', { name: 'Replicas' }).fill(String(replicas))
-    await this.press('Scale')
-  }
-
-  async scaleAndWait(replicas: number): Promise<void> {
-    await this.scale(replicas)
-    await this.see(`Deployment web was scaled to ${replicas}.`)
-    await this.see(`${replicas} desired`)
-  }
-}
 
 async function testEditors(t: Test, tab: Tab): Promise<void> {
   const { page } = tab
@@ -175,7 +118,16 @@ async function testClicks(t: Test, tab: Tab): Promise<void> {
 }
 
 t.test('the dashboard of a running cluster', options, async t => {
-  const args = ['--nodes', '1', '--apiservers', '2', '--kubernetes-version', 'latest']
+  const args = [
+    '--nodes',
+    '1',
+    '--apiservers',
+    '2',
+    '--kubernetes-version',
+    'latest',
+    '--page-port',
+    String(portStart + 5)
+  ]
   let cluster = await TestCluster.up({ args })
   t.teardown(async () => {
     await cluster.end()
@@ -219,7 +171,7 @@ t.test('the dashboard of a running cluster', options, async t => {
     await page.clock.fastForward(60_000)
     t.ok(await banner.isVisible())
     t.equal(await page.locator('.object-line.good').count(), 0)
-    cluster = await TestCluster.up({ args: [...args, '--page-port', new URL(url).port], dataDir: cluster.dataDir })
+    cluster = await TestCluster.up({ args, dataDir: cluster.dataDir })
     await banner.waitFor({ state: 'detached' })
   })
 })

@@ -675,6 +675,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('runtime', 'std trace'),
       ...api,
       ...of('kubernetes', 'health scheduler'),
+      'lib/faults',
       ...of('observability/history', 'why cluster story'),
       'lib/tools/dashboard/actions'
     ],

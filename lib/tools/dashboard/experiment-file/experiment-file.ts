@@ -22,21 +22,27 @@ export interface ExperimentFile {
 const commentWidth = 94
 const nameLengthMax = 40
 
+export interface SavedRun extends Pick<PlaygroundLink, 'seed' | 'replicas' | 'deeds'> {
+  /** The indexes of the actions that have no result yet. */
+  readonly pendingIndexes?: readonly number[]
+}
+
 /** `history` has the records of the run. */
-export function toExperimentFile(
-  run: Pick<PlaygroundLink, 'seed' | 'replicas' | 'deeds'>,
-  history: ClusterHistory
-): ExperimentFile {
+export function toExperimentFile(run: SavedRun, history: ClusterHistory): ExperimentFile {
   const actions = run.deeds.flatMap(action => ('atUs' in action && action.atUs <= history.untilUs ? [action] : []))
   const translations = translate(history, actions)
-  const translated = actions.map(action => ({ action, ...translations.get(action) }))
+  const pending = new Set(run.pendingIndexes?.map(index => run.deeds[index]))
+  const translated = actions.map(action => {
+    const translation = translations.get(action) ?? {}
+    return { action, ...(pending.has(action) ? asPending(translation) : translation) }
+  })
   const names: string[] = []
   const lines = formatItems(schedule(translated, history.untilUs), names, 4)
   const omissions = translated.flatMap(({ action, omission }) => (omission ? describeOmission(action, omission) : []))
-  const pendingCount = run.deeds.length - actions.length
-  if (pendingCount > 0) {
+  const futureCount = run.deeds.length - actions.length
+  if (futureCount > 0) {
     omissions.push(
-      `The run has not reached its last ${formatCount(pendingCount, 'action')} yet, so the file ends there.`
+      `The run has not reached its last ${formatCount(futureCount, 'action')} yet, so the file ends there.`
     )
     lines.push(...toComment(omissions.at(-1) as string))
   }
@@ -53,6 +59,13 @@ export function toExperimentFile(
     ''
   ].join('\n')
   return { name, text, omissions }
+}
+
+/** A pending action may already have had a part of its effect, which stays in the file. */
+function asPending(translation: Translation): Translation {
+  if (translation.omission === undefined) return translation
+  const reason = 'it is still pending: let time pass until it has a result, and save again'
+  return { ...translation, omission: { ...translation.omission, reason } }
 }
 
 function translate(history: ClusterHistory, actions: readonly TimedAction[]): Map<TimedAction, Translation> {

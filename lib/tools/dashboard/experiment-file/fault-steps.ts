@@ -37,7 +37,7 @@ export function translateFaults(
     const later = actions.slice(index + 1)
     const record = findRecord(unclaimed, action, later)
     if (record === undefined) {
-      translations.set(action, leaveOut('it was rejected, or has not begun yet'))
+      translations.set(action, leaveOut('it was rejected, or was already active'))
       continue
     }
     unclaimed.delete(record)

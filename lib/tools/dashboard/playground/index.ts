@@ -31,6 +31,7 @@ export {
 export {
   type Fork,
   type PlayerListener,
+  type PlayerResult,
   PlaygroundPlayer,
   type PlaygroundRun,
   type RecordedFrame,
@@ -39,7 +40,14 @@ export {
 export { Playground, playgroundFactory } from './playground.js'
 export { RaftActionRunner } from './raft-action-runner.js'
 export { actionCodec, formatLink, readLink } from './share-link-actions.js'
-export { type ActionCodec, type PlaygroundLink, parseLink, type SimLink, writeLink } from './share-link-format.js'
+export {
+  type ActionCodec,
+  linkLimits,
+  type PlaygroundLink,
+  parseLink,
+  type SimLink,
+  writeLink
+} from './share-link-format.js'
 export { frameMs } from './speed-controller.js'
 export { SystemPlayground } from './user-actors-playground.js'
 export type {

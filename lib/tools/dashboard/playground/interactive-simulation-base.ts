@@ -50,6 +50,8 @@ export abstract class ScriptedWorld {
   readonly performedActions: PerformedAction[] = []
   protected abstract readonly cluster: SimulatedCluster
   readonly #options: ScriptOptions
+  /** The result of each performed action. */
+  readonly #results: PendingResult<ActionResult>[] = []
   #script: readonly PlannedAction[]
   #cueMatcher: CueMatcher | undefined
   #injectedFaults: InjectedFaults | undefined
@@ -103,6 +105,11 @@ export abstract class ScriptedWorld {
   /** Returns what an actor is doing, or undefined if it is not running. Calling it does not affect the run. */
   inspect(address: string): ActorInspection | undefined {
     return this.world.threadOf(address)?.inspect(address)
+  }
+
+  /** The indexes of the performed actions that have no result yet. */
+  get pendingIndexes(): number[] {
+    return this.#results.flatMap(({ done }, index) => (done ? [] : [index]))
   }
 
   /** The scripted actions that have not been performed yet. */
@@ -185,6 +192,7 @@ export abstract class ScriptedWorld {
     if (pending.value?.ok === false) return pending
     // An action that is rejected later has already sent messages by then, so it must be part of the replay.
     this.performedActions.push({ atUs, deed: action })
+    this.#results.push(pending)
     if (isRaftAction(action)) {
       const entryId = entryIdOf(action, atUs)
       injectedFaults.add({ origin, atUs, entryId, recordedUs: atUs, text: describeAction(action) })

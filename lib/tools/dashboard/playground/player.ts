@@ -26,14 +26,22 @@ export interface PlayerListener {
    * Receives all performed and scheduled actions. It is first called when the run reaches its requested starting point.
    */
   onActions(actions: readonly PlannedAction[], nowUs: number): void
-  onActionResult(id: number, result: ActionResult): void
+  /** A provisional result is followed by the final one. */
+  onActionResult(id: number, result: PlayerResult): void
   /** Is called before a batch if the outline has changed. */
   onOutline?(outline: RunOutline): void
+}
+
+export interface PlayerResult extends ActionResult {
+  /** This is set if the action waits for the user to resume time. */
+  readonly isProvisional?: true
 }
 
 /** What the records do not say about a run. */
 export interface RunOutline {
   readonly faults: readonly InjectedFault[]
+  /** The indexes of the actions that have no result yet. */
+  readonly pendingIndexes: readonly number[]
   readonly experiment?: ExperimentOutline | undefined
 }
 
@@ -169,7 +177,7 @@ export class PlaygroundPlayer {
     if (isAtPresent && fork === undefined) return this.#listener.onActions(actions, this.nowUs)
     const { deeds, without } = fork ?? planUntil({ deeds: actions }, us)
     for (const { id } of [...this.#pendingActions, ...this.#queuedActions])
-      this.#listener.onActionResult(id, { ok: false, text: 'The action was discarded because the run was rewound.' })
+      this.#listener.onActionResult(id, { ok: false, text: 'The run was rewound before the action had a result.' })
     this.#pendingActions = []
     this.#queuedActions = []
     this.#records = []
@@ -191,12 +199,10 @@ export class PlaygroundPlayer {
       this.#pacing.handleAction(this.nowUs, action)
       this.#listener.onActions([...this.#playground.performedActions], this.nowUs)
     }
-    if (!pending.done && this.#pacing.speed === 0)
-      this.#listener.onActionResult(id, {
-        ok: true,
-        text: `${describeAction(action)}. This takes effect when you resume time.`
-      })
-    else this.#pendingActions.push({ id, pending })
+    this.#pendingActions.push({ id, pending })
+    if (pending.done || this.#pacing.speed > 0) return
+    const text = `${describeAction(action)}. This takes effect when you resume time.`
+    this.#listener.onActionResult(id, { ok: true, text, isProvisional: true })
   }
 
   /** Advances the simulation to match `elapsedMs` of real time, stopping early if `isOutOfTime` returns true. */
@@ -283,19 +289,23 @@ export class PlaygroundPlayer {
       this.#reportedSpeed = speed
       this.#listener.onSpeedChange(speed)
     }
+    this.#reportOutline()
     // An empty batch is still sent on reaching the target, so that the listener learns the new time.
     if (this.#records.length === 0 && (isCatchingUp ? this.#goal !== undefined : speed === 0 && !isAhead)) return
-    this.#reportOutline()
     this.#unackedBatches++
     this.#listener.onBatch(this.#records, this.nowUs)
     this.#records = []
   }
 
   #reportOutline(): void {
-    const { injectedFaults, experiment } = this.#playground
+    const { injectedFaults, experiment, pendingIndexes } = this.#playground
     const faults = injectedFaults.all
-    if (faults === this.#outline?.faults && experiment === this.#outline.experiment) return
-    this.#outline = { faults, experiment }
+    const isSame =
+      faults === this.#outline?.faults &&
+      experiment === this.#outline.experiment &&
+      pendingIndexes.join() === this.#outline.pendingIndexes.join()
+    if (isSame) return
+    this.#outline = { faults, pendingIndexes, experiment }
     this.#listener.onOutline?.(this.#outline)
   }
 

@@ -85,6 +85,8 @@ const actionsMax = 200
 const lengthMax = 16 * 1024 // Mail and chat programs may truncate longer links.
 const atMsMax = 3_600_000 // Replaying an hour takes about a minute.
 const countMax = 1_000_000
+
+export const linkLimits = `${lengthMax / 1024} KiB, ${actionsMax} actions and a run's first hour`
 const replicaFields = [
   ['apiservers', 'apiservers'],
   ['controller-managers', 'controllerManagers'],

@@ -6,9 +6,8 @@ import type { TraceRecord } from '../../../runtime/trace/index.js'
 import type { ExperimentProgress, SubmittedExperiment } from '../../chaos/experiment/index.js'
 import type { VariantSource } from '../../study/index.js'
 import type { Action } from '../actions/index.js'
-import type { ActionResult } from './index.js'
 import type { PlannedAction } from './interactive-simulation-base.js'
-import type { Fork, PlaygroundRun, RunOutline } from './player.js'
+import type { Fork, PlayerResult, PlaygroundRun, RunOutline } from './player.js'
 import type { SimLink } from './share-link-format.js'
 
 /** An experiment that the page has as text, or one run of a file that the command has read. */
@@ -47,7 +46,7 @@ export type FromWorld =
   | { readonly type: 'statusChanged'; readonly text: string }
   | { readonly type: 'did'; readonly deeds: readonly PlannedAction[]; readonly atUs: number; readonly branch: number }
   | { readonly type: 'outlined'; readonly outline: RunOutline; readonly branch: number }
-  | { readonly type: 'answered'; readonly id: number; readonly answer: ActionResult }
+  | { readonly type: 'answered'; readonly id: number; readonly answer: PlayerResult }
   | { readonly type: 'faults'; readonly list: FaultList; readonly nowMs: number }
   | { readonly type: 'inspected'; readonly inspection: ActorInspection | undefined }
   /** A heartbeat that a worker sends every second while it runs a user's code. */

@@ -2,8 +2,10 @@
 // `web`.
 
 export type { Problem } from '../../../kubernetes/health/index.js'
+export { type ActiveFault, activeFaultsAt, affectsTarget, faultsByObject, podFaultProblems } from './active-faults.js'
 export { eventsWithAdvances, TimelineAxis, withAdvances } from './clock-advances.js'
 export { describeDecisiveStep, describeExperimentResult, timeOfChange } from './experiment-result.js'
+export { suggestTargets } from './fault-targets.js'
 export { compareNatural, formatMoment, formatRecordedCount, formatSecond, formatThousands } from './formatting.js'
 export { slotWidthsOf } from './label-slots.js'
 export { type Chart, formatChartValue } from './load/chart.js'

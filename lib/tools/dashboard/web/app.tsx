@@ -3,13 +3,15 @@
 import { useEffect, useRef } from 'preact/hooks'
 import { Notice } from './action-result-notice.js'
 import { Consoles } from './console/consoles.js'
-import type { DashboardState } from './dashboard-state.js'
+import type { DashboardState, Question } from './dashboard-state.js'
 import { Story } from './event-feed-list.js'
 import { ExperimentBanner } from './experiment-banner.js'
 import { Header } from './header.js'
 import { Help } from './help.js'
+import { keepFocus } from './keep-focus.js'
 import { listenToKeys } from './keyboard.js'
 import { LazyWhyPanel } from './lazy-why-panel.js'
+import { LinkBanner } from './link-banner.js'
 import { Inspector } from './machine-actor-inspector.js'
 import { MachineList } from './machine-list.js'
 import { isEditorOpen } from './manifest-draft.js'
@@ -17,6 +19,7 @@ import { Editor } from './manifest-editor.js'
 import { ProblemList, QuorumBanner, useProblems } from './problems.js'
 import { ignoreRepeatedPresses } from './repeated-presses.js'
 import { isClusterStopped, isStatusUnknown, StoppedBanner } from './stopped-cluster.js'
+import { symptomQuestions } from './symptom-questions.js'
 import { Timeline } from './timeline.js'
 import { viewsOf } from './views/index.js'
 import { VerdictBanner } from './violation-banner.js'
@@ -32,6 +35,7 @@ export function App({
   useEffect(() => () => dashboard.stop(), [dashboard])
   useEffect(() => listenToKeys(dashboard), [dashboard])
   useEffect(ignoreRepeatedPresses, [])
+  useEffect(keepFocus, [])
   useEffect(() => {
     document.title = `${dashboard.source.title} – kabuki`
   }, [dashboard.source.title])
@@ -62,6 +66,7 @@ export function App({
       </main>
       {openPanelsOf(dashboard).length > 0 && <SidePanel dashboard={dashboard} />}
       <footer>
+        <LinkBanner dashboard={dashboard} />
         <Timeline dashboard={dashboard} />
         <Story dashboard={dashboard} />
         <Consoles dashboard={dashboard} />
@@ -133,7 +138,11 @@ function SidePanel({ dashboard }: { readonly dashboard: DashboardState }) {
     observer.observe(document.querySelector('#stage') as Element)
     return () => observer.disconnect()
   }, [])
-  useEffect(() => void box.current?.scrollTo(0, 0), [shown[0]])
+  useEffect(() => {
+    box.current?.scrollTo(0, 0)
+    // A small page scrolls to a panel that the user has opened.
+    if (!symptomQuestions.has(shown[0]?.subject as Question)) box.current?.scrollIntoView({ block: 'nearest' })
+  }, [shown[0]])
   useEffect(() => () => (previousFocus.current as HTMLElement | null)?.focus({ preventScroll: true }), [])
   return (
     <aside id="side" aria-label="Details" ref={box} tabIndex={-1}>

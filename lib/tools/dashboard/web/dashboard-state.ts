@@ -20,7 +20,13 @@ import { ForkedRuns } from './forked-runs.js'
 import { displayedHistory, traceStartMs } from './format-time.js'
 import { PageUrl } from './page-url.js'
 import { isTourShown } from './tour-state.js'
-import type { AdvanceResult, DashboardSource } from './trace-source.js'
+import {
+  type ActionReply,
+  type AdvanceResult,
+  type DashboardSource,
+  type LinkObstacle,
+  UnreachableError
+} from './trace-source.js'
 
 export interface Selection {
   readonly what: 'machine' | 'actor' | 'object' | 'message'
@@ -42,6 +48,10 @@ export interface RunningAdvance {
 export interface Notice {
   readonly text: string
   readonly isError: boolean
+  /** Whether the notice only says that the cluster does not respond. It is then withdrawn on reconnecting. */
+  readonly isOutage?: boolean
+  /** The result that replaces this one when the user has resumed time. */
+  readonly final?: Promise<Notice> | undefined
 }
 
 /**
@@ -74,6 +84,12 @@ const simulatedAdvance = (sinceUs: number, untilUs: number): ClockAdvance => ({
 const describeAdvanceResult = ({ doneMs }: AdvanceResult): Notice => ({
   text: `The clock has advanced by ${formatDurationUs(doneMs * 1000)}.`,
   isError: false
+})
+
+export const noticeOfError = (error: unknown): Notice => ({
+  text: error instanceof Error ? error.message : String(error),
+  isError: true,
+  isOutage: error instanceof UnreachableError
 })
 
 export class DashboardState {
@@ -122,6 +138,7 @@ export class DashboardState {
   /** The advance of the clock that this page has started, until it is over. */
   readonly runningAdvance: Signal<RunningAdvance | undefined> = signal(undefined)
   readonly forks: ForkedRuns
+  readonly url: PageUrl | undefined
   /** The periods that the user had a simulation run through. Its clock takes no steps, so they leave no records. */
   #simulatedAdvances: readonly ClockAdvance[] = []
   #isRedrawScheduled = false
@@ -131,7 +148,6 @@ export class DashboardState {
   #frame = 0
   #frameMs = 0
   #autoSpanUs = spanUsDefault
-  readonly #url: PageUrl | undefined
 
   constructor(source: DashboardSource) {
     this.source = source
@@ -141,13 +157,13 @@ export class DashboardState {
       hold: () => this.#hold(),
       showRun: (us, replace) => this.#showRun(us, replace)
     })
-    if (source.linkTo !== undefined) this.#url = new PageUrl(() => this.#currentLink(), source.runs)
+    if (source.linkTo !== undefined) this.url = new PageUrl(() => this.#currentLink(), source.runs)
     this.displayedUs = computed(() => this.playheadUs.value ?? this.#newestUs(this.historyVersion.value))
   }
 
   start(): void {
     displayedHistory.value = this.history
-    this.#url?.start()
+    this.url?.start()
     this.source.start({
       records: received => {
         const records = this.#selectShown(received)
@@ -167,12 +183,15 @@ export class DashboardState {
       arrived: us => {
         if (this.playheadUs.value === undefined) this.seekTo(us)
       },
-      actionsChanged: () => this.#url?.handleActions(),
+      actionsChanged: () => this.url?.handleActions(),
       rewound: (us, replayedUntilUs) => this.#rewind(us, replayedUntilUs),
       restarted: us => {
         this.follow()
         this.#rewind(-1)
         this.history.startAt(us)
+      },
+      reconnected: () => {
+        if (this.notice.value?.isOutage === true) this.notice.value = undefined
       },
       backfilled: history => {
         this.history.replaceWith(history)
@@ -234,7 +253,7 @@ export class DashboardState {
 
   stop(): void {
     cancelAnimationFrame(this.#frame)
-    this.#url?.stop()
+    this.url?.stop()
     this.source.stop?.()
   }
 
@@ -413,7 +432,7 @@ export class DashboardState {
       this.notice.value ??= describeAdvanceResult(result)
       if (source.timeControl !== undefined) this.#finishSimulatedAdvance(fromUs, fromUs + result.doneMs * 1000)
     } catch (error) {
-      this.notice.value = { text: `The clock stopped advancing: ${(error as Error).message}`, isError: true }
+      this.notice.value = { ...noticeOfError(error), text: `The clock stopped advancing: ${(error as Error).message}` }
     } finally {
       runningAdvance.value = undefined
     }
@@ -477,10 +496,21 @@ export class DashboardState {
 
   async #runAction(action: Action): Promise<Notice> {
     try {
-      return { text: (await this.source.perform?.(action)) ?? '', isError: false }
+      const reply = await this.source.perform?.(action)
+      return { text: reply?.text ?? '', isError: false, final: reply?.final && this.#awaitFinal(reply.final) }
     } catch (error) {
-      return { text: error instanceof Error ? error.message : String(error), isError: true }
+      return noticeOfError(error)
     }
+  }
+
+  /** Several results can arrive together when time resumes, so a success does not replace an error. */
+  async #awaitFinal(final: Promise<ActionReply>): Promise<Notice> {
+    const notice = await final.then(({ text }) => ({ text, isError: false }), noticeOfError)
+    const shown = this.notice.value
+    if (shown?.isError !== true) this.notice.value = notice
+    else if (notice.isError && notice.text !== shown.text)
+      this.notice.value = { text: `${shown.text} ${notice.text}`, isError: true }
+    return notice
   }
 
   #pauseAt(us: number): void {
@@ -551,7 +581,7 @@ export class DashboardState {
     this.spanUs.value = this.#autoSpanUs
   }
 
-  #currentLink(): string | undefined {
+  #currentLink(): string | LinkObstacle | undefined {
     return this.source.linkTo?.(Math.round(this.#shownUs), Math.round(this.spanUs.value), this.view.value)
   }
 

@@ -15,6 +15,7 @@ import {
 } from '../../../faults/index.js'
 import { faultNames } from '../../user-actors/index.js'
 import { type FaultTargetKind, faultsFor, readAction, targetOfFault } from '../actions/index.js'
+import { activeFaultsAt, affectsTarget } from '../views/index.js'
 import type { DashboardState } from './dashboard-state.js'
 import { performOnce } from './pending-actions.js'
 
@@ -83,7 +84,6 @@ export function FaultOptionsForm({ dashboard, victim, target, other, kind, sugge
     hiddenFields.includes(field) ? [] : [option]
   )
   const fixedTargets = [target, kind.targetType === 'link' ? other : undefined].filter(name => name !== undefined)
-  const healedTargets = target === undefined || victim === 'api' ? [] : [target]
   const submit = (form: HTMLFormElement): void => {
     const data = new FormData(form)
     const provided = options.flatMap(({ flag, type }) =>
@@ -121,13 +121,32 @@ export function FaultOptionsForm({ dashboard, victim, target, other, kind, sugge
           Inject
         </button>{' '}
         {!isFull && (
-          <button type="button" onClick={() => performOnce(dashboard, { action: 'heal', targets: healedTargets })}>
+          <button
+            type="button"
+            title={`End every ${describeFault(kind, target)}`}
+            onClick={() => heal(dashboard, kind, target)}
+          >
             Heal
           </button>
         )}
       </p>
     </form>
   )
+}
+
+const describeFault = ({ name }: FaultKind, target: string | undefined): string =>
+  `${name} fault${target === undefined ? '' : ` on ${target}`}`
+
+/** Ends the faults that this form injects by their IDs, because `heal` with a target would end other kinds too. */
+async function heal(dashboard: DashboardState, kind: FaultKind, target: string | undefined): Promise<void> {
+  const { history, source, displayedUs } = dashboard
+  const us = source.timeControl === undefined ? history.untilUs : displayedUs.value
+  const faults = activeFaultsAt(history, us).filter(
+    fault => fault.action === kind.name && (target === undefined || affectsTarget(fault, target))
+  )
+  if (faults.length === 0)
+    dashboard.notice.value = { text: `There is no active ${describeFault(kind, target)}.`, isError: false }
+  for (const { id } of faults) await performOnce(dashboard, { action: 'heal', targets: [id] })
 }
 
 function Targets({ kind, suggest }: { readonly kind: FaultKind; readonly suggest: () => readonly string[] }) {

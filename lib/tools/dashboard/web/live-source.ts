@@ -10,7 +10,14 @@ import type { Action } from '../actions/index.js'
 import { LagTracker, lagMsMax, StreamReader, type StreamSegment } from '../stream/index.js'
 import { traceStartMsOf } from './format-time.js'
 import { Backfill } from './history-backfill.js'
-import type { AdvanceResult, DashboardSource, FaultsSnapshot, SourceListener } from './trace-source.js'
+import {
+  type ActionReply,
+  type AdvanceResult,
+  type DashboardSource,
+  type FaultsSnapshot,
+  type SourceListener,
+  UnreachableError
+} from './trace-source.js'
 
 const silenceMsMax = 10_000 // A healthy server sends data twice a second.
 const lagCheckMs = 500
@@ -24,7 +31,11 @@ const interruptionGraceMs = 1_500 // Interruptions shorter than this are not rep
 const chunkLength = 256 << 10 // The browser gets a chance to handle input after each chunk of this many characters.
 const recordsPerChunk = 2_000
 
-const interruptedMessage = 'The cluster is not responding. The dashboard will reconnect when it does.'
+// These are in the past tense, because a form may still show them when the cluster is back.
+const unansweredRead = 'The cluster did not respond. Try again when it runs.'
+const unansweredAction = 'The cluster did not respond, so the action may or may not have been applied.'
+
+const readRoutes = ['object', 'inspect']
 
 /** The server rejected the request, and a retry would not help. */
 class RequestRejectedError extends Error {}
@@ -66,7 +77,7 @@ export class LiveSource implements DashboardSource {
     clearInterval(this.#lagTimer)
   }
 
-  readonly perform = (action: Action): Promise<string> => fetchFromCluster('deed', action)
+  readonly perform = async (action: Action): Promise<ActionReply> => ({ text: await fetchFromCluster('deed', action) })
 
   async faults(): Promise<FaultsSnapshot> {
     return { list: JSON.parse(await fetchFromCluster('faults')), nowMs: Date.now() }
@@ -164,6 +175,7 @@ export class LiveSource implements DashboardSource {
     this.#cursor = mark
     if (isAnew) this.#backfill?.cancel()
     if (isAnew) listener.restarted(sinceUs)
+    if (this.isInterrupted.value) listener.reconnected()
     this.isInterrupted.value = false
     for (let at = 0; at < records.length && !this.#isStopped; at += recordsPerChunk) {
       if (at > 0) await yieldToBrowser()
@@ -222,11 +234,7 @@ async function* streamChunks(query: string, abortSignal: AbortSignal): AsyncGene
  */
 export async function fetchFromCluster(route: string, body?: object): Promise<string> {
   const response = await fetch(route, body && { method: 'POST', body: JSON.stringify(body) }).catch(() => {
-    throw new Error(
-      body === undefined || route === 'object'
-        ? interruptedMessage
-        : 'The cluster is not responding. The action may or may not have been applied.'
-    )
+    throw new UnreachableError(body === undefined || readRoutes.includes(route) ? unansweredRead : unansweredAction)
   })
   const text = (await response.text()).trim()
   if (!response.ok) throw new Error(text || rejectionMessage(response.status))

@@ -1,7 +1,7 @@
 // The panel in which the user applies objects as YAML or JSON and sees the result.
 
-import { useState } from 'preact/hooks'
-import { textLengthMax } from '../actions/index.js'
+import { useEffect, useState } from 'preact/hooks'
+import { readAction } from '../actions/index.js'
 import type { DashboardState, Notice } from './dashboard-state.js'
 import { examples } from './example-manifests.js'
 import { addExample, isEditorOpen, manifestDraft } from './manifest-draft.js'
@@ -11,11 +11,24 @@ export function Editor({ dashboard }: { readonly dashboard: DashboardState }) {
   const [isBusy, setBusy] = useState(false)
   const [result, setResult] = useState<Notice | undefined>(undefined)
   const text = manifestDraft.value
+  useEffect(() => {
+    let isCurrent = true
+    void result?.final?.then(final => {
+      if (!isCurrent) return
+      setResult(final)
+      if (dashboard.notice.value === final) dashboard.notice.value = undefined
+    })
+    return () => {
+      isCurrent = false
+    }
+  }, [result])
   const apply = async (): Promise<void> => {
     if (isBusy || text.trim() === '') return
+    const action = readAction({ action: 'apply', text })
+    if (typeof action === 'string') return setResult({ text: `Nothing was applied: ${action}.`, isError: true })
     setBusy(true)
     setResult(undefined)
-    const notice = await performOnce(dashboard, { action: 'apply', text })
+    const notice = await performOnce(dashboard, action)
     // Close the editor on a phone, which has no space for both the editor and the applied objects.
     if (notice?.isError === false && matchMedia('(width < 640px)').matches) {
       isEditorOpen.value = false
@@ -46,7 +59,6 @@ export function Editor({ dashboard }: { readonly dashboard: DashboardState }) {
         placeholder="YAML or JSON. Separate objects with ---"
         spellcheck={false}
         autocomplete="off"
-        maxLength={textLengthMax}
         value={text}
         ref={focusIfEmpty}
         onInput={event => (manifestDraft.value = event.currentTarget.value)}
@@ -57,7 +69,7 @@ export function Editor({ dashboard }: { readonly dashboard: DashboardState }) {
         }}
       />
       <p>
-        <button type="button" class="main" disabled={isBusy || text.trim() === ''} onClick={apply}>
+        <button type="button" class="main" aria-disabled={isBusy || text.trim() === ''} onClick={apply}>
           {isBusy ? 'Applying…' : 'Apply'}
         </button>{' '}
         <span class="soft">{isBusy ? busyReason(dashboard) : 'Ctrl-Enter'}</span>

@@ -1,13 +1,14 @@
 // Shows the problems at the displayed time. A lost quorum gets a banner, and other problems appear below the machine
 // list.
 
+import type { ClusterHistory } from '../../../observability/history/cluster/index.js'
 import {
   abbreviateLongWords,
   problemsAt,
   quorumSubject,
   selectProblems
 } from '../../../observability/history/story/index.js'
-import { type Problem, withoutCommands } from '../views/index.js'
+import { activeFaultsAt, type Problem, podFaultProblems, withoutCommands } from '../views/index.js'
 import type { DashboardState } from './dashboard-state.js'
 import { useThrottled } from './throttled-signal.js'
 
@@ -16,8 +17,13 @@ const displayedMax = 6
 export const useProblems = (dashboard: DashboardState) =>
   useThrottled(
     () => [dashboard.displayedUs.value, dashboard.historyVersion.value],
-    () => (dashboard.source.isSystem === true ? [] : problemsAt(dashboard.history, dashboard.displayedUs.value))
+    () => (dashboard.source.isSystem === true ? [] : allProblemsAt(dashboard.history, dashboard.displayedUs.value))
   )
+
+const allProblemsAt = (history: ClusterHistory, us: number): Problem[] => [
+  ...problemsAt(history, us),
+  ...podFaultProblems(activeFaultsAt(history, us))
+]
 
 type Problems = ReturnType<typeof useProblems>
 
@@ -40,9 +46,10 @@ export function ProblemList({ problems }: { readonly problems: Problems }) {
   if (bad.length === 0) return null
   return (
     <ul class="plain problems" aria-label="Problems">
-      {selectProblems(bad, displayedMax).map(({ text, detail }) => (
+      {selectProblems(bad, displayedMax).map(({ kind, text, detail }) => (
         <li key={text} title={detail}>
           {abbreviateLongWords(withoutCommands(text))}
+          {kind === 'requests' && detail !== undefined && <span class="soft">{abbreviateLongWords(detail)}</span>}
         </li>
       ))}
       {bad.length > displayedMax && <li>and {bad.length - displayedMax} more</li>}

@@ -11,7 +11,8 @@ export function saveExperiment({ source, history }: DashboardState): Notice {
   const { controlPlane, runs } = source
   if (controlPlane === undefined || runs?.shown.hasArrived !== true)
     return { text: 'This run is still loading. Save it when it has been replayed.', isError: true }
-  const run = { seed: controlPlane.seed, replicas: controlPlane.replicas, deeds: runs.shown.deeds }
+  const { deeds, pendingIndexes } = runs.shown
+  const run = { seed: controlPlane.seed, replicas: controlPlane.replicas, deeds, pendingIndexes }
   if (run.deeds.length === 0)
     return { text: 'There is nothing to save yet. Apply objects or inject a fault first.', isError: false }
   const { name, text, omissions } = toExperimentFile(run, history)

@@ -5,18 +5,18 @@
 import type { ActorInspection } from '../../../runtime/actor/index.js'
 import type { Action } from '../actions/index.js'
 import {
-  type ActionResult,
   type ExperimentOutline,
   type Fork,
   type FromWorld,
   type InjectedFault,
   type PlannedAction,
   type PlayedExperiment,
+  type PlayerResult,
   type PlaygroundRun,
   planUntil,
   type ToWorld
 } from '../playground/index.js'
-import type { FaultsSnapshot, RunDescription } from './trace-source.js'
+import type { ActionReply, FaultsSnapshot, RunDescription } from './trace-source.js'
 
 /** What the two runs of a page have in common. */
 export interface RunHost {
@@ -32,6 +32,7 @@ export class SimulatedRun implements RunDescription {
   deeds: readonly PlannedAction[]
   without: readonly number[]
   faults: readonly InjectedFault[] = []
+  pendingIndexes: readonly number[] = []
   experiment: ExperimentOutline | undefined
   /** The time up to which the records have been delivered. */
   nowUs = 0
@@ -39,7 +40,7 @@ export class SimulatedRun implements RunDescription {
   hasArrived = false
   readonly #host: RunHost
   readonly #start: PlaygroundRun
-  readonly #pendingActions = new Map<number, (result: ActionResult) => void>()
+  readonly #pendingActions = new Map<number, (result: PlayerResult) => void>()
   readonly #pendingFaultRequests: ((faults: FaultsSnapshot) => void)[] = []
   readonly #pendingInspections: ((inspection: ActorInspection | undefined) => void)[] = []
   #worker: Worker | undefined
@@ -65,9 +66,15 @@ export class SimulatedRun implements RunDescription {
 
   /** Returns the same run, whose records are those that this one has delivered so far. */
   copy(): SimulatedRun {
-    const { deeds, without, faults, experiment, nowUs } = this
+    const { deeds, without, faults, pendingIndexes, experiment, nowUs } = this
     const start = { ...this.#start, deeds, without, at: { atUs: nowUs }, reportedUntilUs: nowUs, awaitsReport: false }
-    return Object.assign(new SimulatedRun(this.#host, start), { faults, experiment, nowUs, hasArrived: true })
+    return Object.assign(new SimulatedRun(this.#host, start), {
+      faults,
+      pendingIndexes,
+      experiment,
+      nowUs,
+      hasArrived: true
+    })
   }
 
   /** The run's present, even if its replay has not got there yet. */
@@ -120,12 +127,19 @@ export class SimulatedRun implements RunDescription {
     this.send({ type: 'goOnFrom', us, fork, branch: ++this.#branch })
   }
 
-  perform(action: Action): Promise<string> {
+  async perform(action: Action): Promise<ActionReply> {
     const id = ++this.#lastId
     this.send({ type: 'perform', id, deed: action })
-    return new Promise((resolve, reject) => {
-      this.#pendingActions.set(id, ({ ok, text }) => (ok ? resolve(text) : reject(new Error(text))))
+    const first = Promise.withResolvers<PlayerResult>()
+    const last = Promise.withResolvers<PlayerResult>()
+    this.#pendingActions.set(id, result => {
+      first.resolve(result)
+      if (result.isProvisional === true) return
+      last.resolve(result)
+      this.#pendingActions.delete(id)
     })
+    const result = await first.promise
+    return result.isProvisional === true ? { text: result.text, final: last.promise.then(toReply) } : toReply(result)
   }
 
   listFaults(): Promise<FaultsSnapshot> {
@@ -170,11 +184,11 @@ export class SimulatedRun implements RunDescription {
         return
       case 'outlined':
         this.faults = message.outline.faults
+        this.pendingIndexes = message.outline.pendingIndexes
         this.experiment = message.outline.experiment
         return
       case 'answered':
-        this.#pendingActions.get(message.id)?.(message.answer)
-        return void this.#pendingActions.delete(message.id)
+        return this.#pendingActions.get(message.id)?.(message.answer)
       case 'faults':
         return this.#pendingFaultRequests.shift()?.(message)
       case 'inspected':
@@ -187,4 +201,9 @@ export class SimulatedRun implements RunDescription {
         return this.stop()
     }
   }
+}
+
+function toReply({ ok, text }: PlayerResult): ActionReply {
+  if (!ok) throw new Error(text)
+  return { text }
 }

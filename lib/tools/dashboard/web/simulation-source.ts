@@ -10,6 +10,7 @@ import {
   findOpeningUs,
   findRunEndUs,
   type InjectedFault,
+  linkLimits,
   type PlayedExperiment,
   type PlaygroundLink,
   parseLink,
@@ -25,10 +26,12 @@ import { loadCatalogue, loadedCatalogue } from './lazy-fault-form.js'
 import { type RunHost, SimulatedRun } from './simulated-run.js'
 import type { EarlyStartGlobals } from './start.js'
 import type {
+  ActionReply,
   AdvanceResult,
   ControlPlaneChoice,
   DashboardSource,
   FaultsSnapshot,
+  LinkObstacle,
   RunPair,
   SourceListener,
   TimeControl,
@@ -50,6 +53,9 @@ interface Subject {
 // The span displayed before a failure. It is short enough for the labels on the arrows to be readable.
 const systemSpanUs = 1_000_000
 const openingSpeedMax = 0.01 // Only the playground's opening runs at this speed or slower.
+
+const tooLarge: LinkObstacle = { obstacle: `A link is limited to ${linkLimits}.` }
+const unlinkedExperiment: LinkObstacle = { obstacle: 'A link cannot hold the text of an experiment.' }
 
 /** A placeholder that is sufficient for links that contain no actions. */
 const emptyActionCodec: ActionCodec = { write: () => ({ args: [], options: [] }), read: () => undefined }
@@ -168,7 +174,7 @@ class SimulationSource implements DashboardSource, TimeControl, RunPair {
     )
   }
 
-  readonly perform = (action: Action): Promise<string> => {
+  readonly perform = (action: Action): Promise<ActionReply> => {
     this.#isOpening = false
     return this.shown.perform(action)
   }
@@ -255,9 +261,10 @@ class SimulationSource implements DashboardSource, TimeControl, RunPair {
   }
 
   /** The URL is not updated until the records up to the time in the link have arrived. */
-  linkTo(atUs: number, spanUs: number, view: string): string | undefined {
+  linkTo(atUs: number, spanUs: number, view: string): string | LinkObstacle | undefined {
     const { shown, other } = this
-    if (!this.#hasLink || !shown.hasArrived || other?.hasArrived === false) return undefined
+    if (!this.#hasLink) return shown.deeds.length + shown.without.length > 0 ? unlinkedExperiment : undefined
+    if (!shown.hasArrived || other?.hasArrived === false) return undefined
     if (shown.deeds.length + (other?.deeds.length ?? 0) > 0 && loadedCatalogue.value === undefined) return undefined
     const { incident, experiment, seed, steps, replicas } = this.#link
     const named = { ...(incident && { incident }), ...(experiment && { experiment }) }
@@ -268,7 +275,7 @@ class SimulationSource implements DashboardSource, TimeControl, RunPair {
     const needsLength = other !== undefined || isChangedExperiment || shown.hasActionsAfter(atUs)
     const length = needsLength && { untilUs: Math.max(atUs, shown.nowUs) }
     const second = other && { other: { ...planOf(other), untilUs: other.nowUs, isFork: !this.isForkShown } }
-    return writeLink({ ...link, ...length, ...second, at: { atUs }, spanUs }, currentActionCodec())
+    return writeLink({ ...link, ...length, ...second, at: { atUs }, spanUs }, currentActionCodec()) ?? tooLarge
   }
 
   #handleMessage(message: FromWorld): void {

@@ -22,11 +22,8 @@ export interface DashboardSource {
   start(listener: SourceListener): void
   /** Stops the source's workers and connections when it is no longer displayed. */
   stop?(): void
-  /**
-   * Performs an action and resolves to a sentence that describes the result, or rejects with the reason for a failure.
-   * A file source does not have this.
-   */
-  readonly perform?: (action: Action) => Promise<string>
+  /** Performs an action, or rejects with the reason for a failure. A file source does not have this. */
+  readonly perform?: (action: Action) => Promise<ActionReply>
   /**
    * Returns the current faults and the time on the clock that they use, or rejects with the reason for a failure. A
    * file source does not have this.
@@ -55,9 +52,24 @@ export interface DashboardSource {
   readonly spanUs?: number | undefined
   /** The time to display once all records have been delivered. */
   readonly atUs?: number | undefined
-  /** Returns the URL fragment that restores this source at the given time, or undefined if there is none. */
-  linkTo?(us: number, spanUs: number, view: string): string | undefined
+  /** Returns the URL fragment that restores this source at the given time, or undefined if it is not known yet. */
+  linkTo?(us: number, spanUs: number, view: string): string | LinkObstacle | undefined
 }
+
+export interface ActionReply {
+  /** A sentence that describes the result. */
+  readonly text: string
+  /** The result of an action that waits for the user to resume time. It rejects with the reason for a failure. */
+  readonly final?: Promise<ActionReply>
+}
+
+/** Says in a sentence why no link can describe a run. */
+export interface LinkObstacle {
+  readonly obstacle: string
+}
+
+/** The cluster did not respond, which is no longer news once the source has reconnected. */
+export class UnreachableError extends Error {}
 
 export interface Twin {
   readonly name: string
@@ -66,6 +78,8 @@ export interface Twin {
 
 export interface RunDescription extends PlannedRun {
   readonly experiment: ExperimentOutline | undefined
+  /** The indexes of the actions that have no result yet. */
+  readonly pendingIndexes: readonly number[]
   /** The time up to which the records have been delivered. */
   readonly nowUs: number
   /** This is false while the run is replayed up to the time in its link, or to the end of its original. */
@@ -120,6 +134,8 @@ export interface SourceListener {
   rewound(us: number, replayedUntilUs?: number): void
   /** Reports that a snapshot of the given time follows, which replaces all earlier records. */
   restarted(us: number): void
+  /** Reports that records arrive again after an interruption. */
+  reconnected(): void
   /** Reports that the past has been loaded. The history contains both the past and all records received since. */
   backfilled(history: ClusterHistory): void
   /**

@@ -13,7 +13,7 @@ import type { MessageRecord } from '../../../runtime/trace/index.js'
 import { lastBurstOf, messagesOfStep, messagesOfSteps } from '../views/index.js'
 import type { DashboardState, Question } from './dashboard-state.js'
 import { formatDisplayTime, withDisplayTimes } from './format-time.js'
-import { symptomQuestions } from './symptom-questions.js'
+import { scrollToSymptom, symptomQuestions } from './symptom-questions.js'
 import { useThrottled } from './throttled-signal.js'
 import { zoomToFit } from './views/messages/time-range.js'
 
@@ -47,9 +47,7 @@ export function WhyPanel({ dashboard }: { readonly dashboard: DashboardState }) 
   useEffect(() => {
     if (shown === undefined || !symptomQuestions.has(shown.question)) return
     // The side panel scrolls to its top for each new question, after this effect.
-    requestAnimationFrame(() =>
-      document.querySelector('.why > ol > li:last-child')?.scrollIntoView({ block: 'center' })
-    )
+    requestAnimationFrame(scrollToSymptom)
   }, [shown?.question])
   if (shown === undefined) return null
   const { question, answer } = shown

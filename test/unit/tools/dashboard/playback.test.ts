@@ -36,7 +36,7 @@ function open(source) {
   const play = new DashboardState({
     ...fullSource,
     start: listener => void listeners.push(listener),
-    perform: async ({ targets }) => `${calls.push(targets[0])} done`
+    perform: async ({ targets }) => ({ text: `${calls.push(targets[0])} done` })
   })
   play.start()
   const [listener] = listeners

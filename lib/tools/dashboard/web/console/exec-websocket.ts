@@ -43,7 +43,9 @@ export function openShell(
     typed: bytes => send(channels.stdin, bytes),
     resized: (Width, Height) => send(channels.resize, encoder.encode(JSON.stringify({ Width, Height })))
   })
+  screen.notify('Waiting for the API server…')
   socket.onopen = () => {
+    screen.notify('')
     isOpened = true
     for (const message of queued.splice(0)) socket.send(message)
   }
@@ -79,6 +81,6 @@ async function fetchRejectionReason(url: URL): Promise<string> {
     const reason = parseErrorMessage(await response.text()) || `the cluster rejected the request (${response.status})`
     return `Cannot open a shell: ${reason === 'Upgrade request required' ? 'the kubelet is not responding, or the container has exited' : reason}.`
   } catch {
-    return 'Cannot open a shell: the cluster is not responding.'
+    return 'Cannot open a shell: the cluster did not respond.'
   }
 }

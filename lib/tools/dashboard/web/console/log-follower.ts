@@ -15,6 +15,8 @@ export class LogFollower {
    * state of the log is unknown.
    */
   readonly problem = signal<string | undefined>(undefined)
+  /** Whether a request has had no response yet. Behind a cut link, that lasts until a timeout. */
+  readonly isWaiting = signal(false)
   readonly #buffer = new LogLines()
   readonly #url: string
   readonly #isPrevious: boolean
@@ -68,7 +70,10 @@ export class LogFollower {
     this.#abortController = new AbortController()
     const { signal } = this.#abortController
     try {
-      const response = await fetch(this.#url, { signal })
+      this.isWaiting.value = true
+      const response = await fetch(this.#url, { signal }).finally(() => {
+        this.isWaiting.value = false
+      })
       this.problem.value = response.ok ? '' : await this.#problemOf(response)
       if (!response.ok || response.body === null) return response.status < 500 && response.status !== 429
       this.#buffer.startResponse(run)
@@ -80,7 +85,7 @@ export class LogFollower {
       this.#schedulePublish()
       return true
     } catch {
-      if (!signal.aborted) this.problem.value = 'The cluster is not responding. The log will resume when it does.'
+      if (!signal.aborted) this.problem.value = 'The connection to the cluster was lost. The log will resume.'
       return false
     }
   }

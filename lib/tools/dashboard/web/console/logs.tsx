@@ -18,7 +18,11 @@ export function Logs({ target, container }: ConsoleProps) {
   const restarts = container.restarts === 0 ? '' : `, ${formatCount(container.restarts, 'restart')}`
   return (
     <>
-      <Lines lines={follower.lines.value} empty={problem === '' ? 'The log is empty.' : ''} resetBy={follower} />
+      <Lines
+        lines={follower.lines.value}
+        empty={describeEmptyLog(problem, follower.isWaiting.value)}
+        resetBy={follower}
+      />
       <div class="console-foot">
         <p role="status" class={problem ? 'bad' : 'soft'}>
           {problem || `Container ${container.state}${restarts}.`}
@@ -36,6 +40,11 @@ export function Logs({ target, container }: ConsoleProps) {
       </div>
     </>
   )
+}
+
+function describeEmptyLog(problem: string | undefined, isWaiting: boolean): string {
+  if (isWaiting) return 'Waiting for the API server, which reads the log from the kubelet…'
+  return problem === '' ? 'The log is empty.' : ''
 }
 
 function Lines({

@@ -10,8 +10,9 @@ import {
   formatNames,
   warningLine
 } from '../../../../../faults/index.js'
-import { formatDurationUs, isOutsideCluster, machineOf } from '../../../../../observability/history/story/index.js'
+import { formatDurationUs } from '../../../../../observability/history/story/index.js'
 import { formatCount } from '../../../../../runtime/std/index.js'
+import { suggestTargets } from '../../../views/index.js'
 import type { DashboardState } from '../../dashboard-state.js'
 import { FaultOptionsForm } from '../../fault-form.js'
 import type { FaultsSnapshot } from '../../trace-source.js'
@@ -19,14 +20,14 @@ import { usePolling } from '../polling.js'
 import type { View } from '../view.js'
 
 const endedFaultsMax = 5
-const suggestionsMax = 300
 
-const groups = ['Machines and actors', 'Links', 'Store disks', 'Pods', 'API rules'] as const
+const groups = ['Machines and actors', 'Links', 'Store disks', 'Pods', 'The API'] as const
 
 function groupOf({ targetType, random }: FaultKind): (typeof groups)[number] {
   if (random?.role === 'store') return 'Store disks'
   if (targetType === 'pod' || targetType === 'future pod') return 'Pods'
-  return targetType === 'link' ? 'Links' : targetType === 'part or nothing' ? 'API rules' : 'Machines and actors'
+  if (targetType === 'part or nothing' || targetType === 'apiserver') return 'The API'
+  return targetType === 'link' ? 'Links' : 'Machines and actors'
 }
 
 function FaultsView({ dashboard }: { readonly dashboard: DashboardState }) {
@@ -142,35 +143,10 @@ function NewFault({ dashboard }: { readonly dashboard: DashboardState }) {
         key={kind.name}
         dashboard={dashboard}
         kind={kind}
-        suggest={() => suggestTargets(dashboard, kind)}
+        suggest={() => suggestTargets(dashboard.history, kind)}
       />
     </section>
   )
-}
-
-/** Suggests current targets for the fault. The user can also type any other target that the command accepts. */
-function suggestTargets({ history }: DashboardState, kind: FaultKind): string[] {
-  const { targetType } = kind
-  const us = history.untilUs
-  const actors = history
-    .actorsAt(us)
-    .filter(({ address, actor }) => !isOutsideCluster(machineOf(address)) && actor !== 'container')
-  const role = targetType === 'node' && kind.takesControlPlane !== true ? 'kubelet' : kind.random?.role
-  const machines = actors
-    .filter(({ actor }) => role === undefined || actor === role)
-    .map(({ address }) => machineOf(address))
-  const pods = history.objectsAt(us, 'pods/').map(({ metadata }) => `pod/${metadata.namespace}/${metadata.name}`)
-  const all = [
-    ...(groupOf(kind) === 'Pods'
-      ? []
-      : [...(targetType === 'node' || targetType === 'part or nothing' ? [] : ['store:leader']), ...machines]),
-    ...(targetType.startsWith('part') ? actors.map(({ address }) => address) : []),
-    ...(targetType.startsWith('part') && history.objectAt('services/specs/kube-system/kube-dns', us) !== undefined
-      ? ['dns']
-      : []),
-    ...(targetType.includes('pod') ? pods : [])
-  ]
-  return [...new Set(all)].slice(0, suggestionsMax)
 }
 
 export const faults: View = { name: 'faults', title: 'Faults', Component: FaultsView }

@@ -92,7 +92,7 @@ function Graph({ dashboard, chart, fromUs, toUs, marks, hoverPosition }: GraphPr
   const at = hoverPosition.value
   return (
     <figure>
-      <figcaption>
+      <figcaption title={summary}>
         <b>{title}</b>{' '}
         <span class="soft number">{at === undefined ? summary : describeValuesAt(at, chart, fromUs, toUs, marks)}</span>
       </figcaption>

@@ -159,7 +159,7 @@ function Actions({ dashboard, name, object, isDeleted }: ActionsProps) {
           </button>
         )}
         {mayAct && (!isDeleted || isUnredacted(object)) && (
-          <button type="button" aria-expanded={draft.isOpen.value} onClick={toggleEditor}>
+          <button type="button" id="edit-object" aria-expanded={draft.isOpen.value} onClick={toggleEditor}>
             {isDeleted ? 'Recreate' : 'Edit'}
           </button>
         )}

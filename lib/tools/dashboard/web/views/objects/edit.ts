@@ -1,18 +1,21 @@
-// One edit of an object, from reading it to sending the patch. This code is loaded when the user first clicks *Edit*.
+// One edit of an object, from reading it to sending the patch, or the recreation of a deleted one. Both ask before they
+// overwrite what the user has not seen. This code is loaded when the user first clicks *Edit* or *Recreate*.
 //
 // A running cluster's object comes from its API server. A simulation's comes from its records, which hide nothing,
 // because a request that is not an action would change the run.
 
 import type { ApiObject, JsonObject, Schema, Schemas } from '../../../../../kubernetes/object/index.js'
 import { firstNames, getOwn } from '../../../../../runtime/std/index.js'
+import type { TracedObject } from '../../../../../runtime/trace/index.js'
 import { describeObjectKey, readAction } from '../../../actions/index.js'
-import { findOverwrittenFields, formatForEditing, planEdit } from '../../../manifests/index.js'
+import { findOverwrittenFields, formatForEditing, planEdit, readObjects } from '../../../manifests/index.js'
+import { toManifest, yamlOf } from '../../../views/index.js'
 import type { DashboardState, Notice } from '../../dashboard-state.js'
 import { fetchFromCluster } from '../../live-source.js'
 import { performOnce } from '../../pending-actions.js'
 
 export interface EditResult extends Notice {
-  /** If this is set, the edit was not sent, because it would undo newer changes of these fields. */
+  /** If this is set, the edit was not sent, because it would undo newer changes of these fields or objects. */
   readonly overwritten?: readonly string[]
 }
 
@@ -63,6 +66,51 @@ export class Edit {
   }
 }
 
+export class Recreation {
+  readonly text: string
+  readonly #dashboard: DashboardState
+  /** The part of a store key that precedes the namespace and the name. */
+  readonly #prefix: string
+  readonly #deleted: TracedObject
+
+  constructor(dashboard: DashboardState, key: string, deleted: TracedObject) {
+    this.#dashboard = dashboard
+    this.#prefix = key.slice(0, -pathOf(deleted.metadata).length)
+    this.#deleted = deleted
+    this.text = yamlOf(toManifest(deleted))
+  }
+
+  /** `accepted` has the UIDs of the objects that the user has agreed to overwrite. */
+  async apply(text: string, accepted: readonly string[]): Promise<EditResult | undefined> {
+    const objects = readObjects(text)
+    if (typeof objects === 'string') return { text: objects, isError: true }
+    const [object] = objects
+    if (object?.kind !== this.#deleted.kind || objects.length > 1)
+      return {
+        text: `The text must contain exactly one ${this.#deleted.kind}. For other objects, use Apply.`,
+        isError: true
+      }
+    const { name, namespace = 'default' } = object.metadata
+    const key = this.#prefix + pathOf({ name, namespace: this.#deleted.metadata.namespace && namespace })
+    const uid = await this.#findUid(key)
+    if (uid === undefined || accepted.includes(uid)) return performOnce(this.#dashboard, { action: 'apply', text })
+    const question = `${describeObjectKey(key)} exists again. Do you want to overwrite it? Nothing was changed.`
+    return { text: question, isError: true, overwritten: [uid] }
+  }
+
+  /** The records of a running cluster lag behind its API server, but they also work during an outage. */
+  async #findUid(key: string): Promise<string | undefined> {
+    const dashboard = this.#dashboard
+    const object = await readObject(dashboard, key).catch(() =>
+      isLive(dashboard) ? dashboard.history.objectAt(key, dashboard.history.untilUs) : undefined
+    )
+    return object?.metadata.uid as string | undefined
+  }
+}
+
+const pathOf = ({ name, namespace }: { readonly name: string; readonly namespace?: string | undefined }): string =>
+  namespace === undefined ? name : `${namespace}/${name}`
+
 const isLive = ({ source }: DashboardState): boolean => source.kind === 'live'
 
 const warnOf = (overwritten: readonly string[]): EditResult => ({
@@ -81,7 +129,7 @@ function withPrecondition(patch: JsonObject, current: ApiObject): object {
 async function readObject(dashboard: DashboardState, key: string): Promise<ApiObject> {
   if (isLive(dashboard)) return JSON.parse(await fetchFromCluster('object', { key }))
   const object = dashboard.history.objectAt(key, dashboard.displayedUs.value)
-  if (object === undefined) throw new Error(`${describeObjectKey(key)} no longer exists.`)
+  if (!object) throw new Error(`${describeObjectKey(key)} no longer exists.`)
   return object as ApiObject
 }
 

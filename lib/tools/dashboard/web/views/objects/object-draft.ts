@@ -2,10 +2,8 @@
 
 import { type Signal, signal } from '@preact/signals'
 import type { TracedObject } from '../../../../../runtime/trace/index.js'
-import { toManifest, yamlOf } from '../../../views/index.js'
 import type { DashboardState, Notice } from '../../dashboard-state.js'
-import { performOnce } from '../../pending-actions.js'
-import type { Edit, EditResult } from './edit.js'
+import type { Edit, Recreation } from './edit.js'
 
 const drafts = new WeakMap<DashboardState, Map<string, ObjectDraft>>()
 
@@ -28,8 +26,7 @@ export class ObjectDraft {
   readonly #dashboard: DashboardState
   readonly #key: string
   #initialText: string | undefined
-  /** This is undefined for a deleted object. */
-  #edit: Edit | undefined
+  #edit: Edit | Recreation | undefined
 
   constructor(dashboard: DashboardState, key: string) {
     this.#dashboard = dashboard
@@ -42,8 +39,12 @@ export class ObjectDraft {
     this.isOpen.value = true
     if (this.text.value !== undefined) return
     await this.#run(async () => {
-      if (deleted === undefined) this.#edit = await (await import('./edit.js')).Edit.start(this.#dashboard, this.#key)
-      this.#initialText = deleted === undefined ? this.#edit?.text : yamlOf(toManifest(deleted))
+      const { Edit, Recreation } = await import('./edit.js')
+      this.#edit =
+        deleted === undefined
+          ? await Edit.start(this.#dashboard, this.#key)
+          : new Recreation(this.#dashboard, this.#key, deleted)
+      this.#initialText = this.#edit.text
       this.text.value = this.#initialText
     })
   }
@@ -51,6 +52,8 @@ export class ObjectDraft {
   write(text: string): void {
     this.text.value = text
     this.overwritten.value = []
+    // The success of the earlier text must not discard this one.
+    if (this.result.value?.final !== undefined) this.result.value = undefined
   }
 
   discard(): void {
@@ -65,19 +68,17 @@ export class ObjectDraft {
   apply(): Promise<void> {
     return this.#run(async () => {
       const text = this.text.value ?? ''
-      const outcome: EditResult | undefined = await (this.#edit?.apply(text, this.overwritten.value) ??
-        performOnce(this.#dashboard, { action: 'apply', text }))
+      const outcome = await this.#edit?.apply(text, this.overwritten.value)
       if (outcome === undefined) return
       this.overwritten.value = outcome.overwritten ?? []
       this.#showResult(outcome)
+      void outcome.final?.then(final => this.result.value === outcome && this.#showResult(final))
     })
   }
 
   #showResult(result: Notice): void {
-    const { notice, source, speed } = this.#dashboard
-    // A paused simulation has not sent the request yet, so it may still be rejected.
-    const isUndecided = source.timeControl !== undefined && speed.value === 0
-    if (!result.isError && !isUndecided) {
+    const { notice } = this.#dashboard
+    if (!result.isError && result.final === undefined) {
       notice.value = result
       return this.discard()
     }

@@ -9,6 +9,13 @@ export function ObjectEditor({ draft, title }: { readonly draft: ObjectDraft; re
   const isBusy = draft.isBusy.value
   const form = useRef<HTMLFormElement>(null)
   useEffect(() => void form.current?.scrollIntoView({ block: 'nearest' }), [text === undefined, result])
+  const area = useRef<HTMLTextAreaElement>(null)
+  useEffect(() => {
+    // The form also appears when the user selects an object that has an open draft. The focus then stays in the tree.
+    if (area.current?.closest('.details')?.contains(document.activeElement) !== true) return
+    area.current.focus({ preventScroll: true })
+    area.current.setSelectionRange(0, 0)
+  }, [text === undefined])
   const handleKeyDown = (event: KeyboardEvent): void => {
     event.stopPropagation()
     if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) void draft.apply()
@@ -17,6 +24,7 @@ export function ObjectEditor({ draft, title }: { readonly draft: ObjectDraft; re
   return (
     <form
       class="draft"
+      data-opened-by="edit-object"
       ref={form}
       onSubmit={event => {
         event.preventDefault()
@@ -27,6 +35,7 @@ export function ObjectEditor({ draft, title }: { readonly draft: ObjectDraft; re
       {text !== undefined && (
         <textarea
           aria-label={`${title} as YAML`}
+          ref={area}
           rows={16}
           spellcheck={false}
           readOnly={isBusy}
@@ -42,7 +51,7 @@ export function ObjectEditor({ draft, title }: { readonly draft: ObjectDraft; re
       )}
       {text !== undefined && (
         <div class="actions">
-          <button type="submit" class="main" disabled={isBusy}>
+          <button type="submit" class="main" aria-disabled={isBusy}>
             {draft.overwritten.value.length > 0 ? 'Overwrite' : 'Apply'}
           </button>
           <button type="button" disabled={isBusy} onClick={() => draft.discard()}>

@@ -4,7 +4,10 @@ import { signal, useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import {
+  type ActiveFault,
+  activeFaultsAt,
   buildObjectRows,
+  faultsByObject,
   type Grouping,
   healthCountsOf,
   namespaceScopes,
@@ -61,6 +64,10 @@ export const useObjects = (dashboard: DashboardState) => {
 function ObjectsView({ dashboard }: { readonly dashboard: DashboardState }) {
   const snapshot = useObjects(dashboard)
   const problems = useProblems(dashboard)
+  const faults = useThrottled(
+    () => [dashboard.displayedUs.value, dashboard.historyVersion.value],
+    () => activeFaultsAt(dashboard.history, dashboard.displayedUs.value)
+  ).value
   const grouping = useSignal<Grouping>('workloads')
   const search = useSignal('')
   const folds = useSignal<ReadonlyMap<string, boolean>>(new Map())
@@ -71,7 +78,9 @@ function ObjectsView({ dashboard }: { readonly dashboard: DashboardState }) {
     [objects, options.grouping, options.folds, options.search, options.namespace]
   )
   const chosen = dashboard.selection.value?.what === 'object' ? dashboard.selection.value.name : undefined
-  const summary = isStatusUnknown(dashboard) ? 'The statuses are unknown.' : summarizeHealth(objects, problems.value)
+  const summary = isStatusUnknown(dashboard)
+    ? 'The statuses are unknown.'
+    : summarizeHealth(objects, problems.value, faults)
   const setGrouping = (by: Grouping): void => {
     grouping.value = by
     // Close the details, which cover the tree on a phone.
@@ -101,6 +110,7 @@ function ObjectsView({ dashboard }: { readonly dashboard: DashboardState }) {
         <Tree
           dashboard={dashboard}
           rows={rows}
+          faultIds={faultsByObject(faults, objects)}
           us={us}
           chosen={chosen}
           empty={
@@ -180,7 +190,7 @@ function EmptyState({ dashboard, us, objects, options, setGrouping }: EmptyProps
   )
 }
 
-function summarizeHealth(objects: ObjectIndex, problems: readonly Problem[]): string {
+function summarizeHealth(objects: ObjectIndex, problems: readonly Problem[], faults: readonly ActiveFault[]): string {
   if (objects.isEmpty) return 'There are no objects yet.'
   const { workload, node } = healthCountsOf(objects, namespace.value)
   const parts = Object.entries({ workload, node }).flatMap(([name, { total, bad, waiting }]) => {
@@ -191,19 +201,25 @@ function summarizeHealth(objects: ObjectIndex, problems: readonly Problem[]): st
   if (summary !== '') return `${summary}.`
   if (problems.some(({ kind }) => kind === 'leader')) return 'A component has no leader, so statuses may be stale.'
   if (workload.total === 0) return 'There are no workloads.'
+  if (faults.length > 0) {
+    const active = faults.length === 1 ? `the fault ${faults[0]?.id} is` : `${faults.length} faults are`
+    return `No status reports a problem, but ${active} active.`
+  }
   return problems.length === 0 ? 'Everything is healthy.' : 'No workload or node reports a problem.'
 }
 
 interface TreeProps {
   readonly dashboard: DashboardState
   readonly rows: readonly ObjectRow[]
+  /** The faults on each object's pods. */
+  readonly faultIds: ReadonlyMap<string, ReadonlySet<string>>
   readonly us: number
   readonly chosen: string | undefined
   readonly empty: ComponentChildren
   readonly fold: (id: string, isOpen: boolean) => void
 }
 
-function Tree({ dashboard, rows, us, chosen, empty, fold }: TreeProps) {
+function Tree({ dashboard, rows, faultIds, us, chosen, empty, fold }: TreeProps) {
   const [focusedId, setFocusedId] = useState('')
   const box = useRef<HTMLDivElement>(null)
   const isTall = useNarrow(box)
@@ -237,6 +253,7 @@ function Tree({ dashboard, rows, us, chosen, empty, fold }: TreeProps) {
             key={row.id}
             row={row}
             index={index}
+            faultIds={faultIds.get(row.key)}
             isFocused={index === current}
             isUnknown={isUnknown}
             isChosen={row.key !== '' && row.key === chosen}
@@ -291,6 +308,7 @@ function navigateByKey(
 interface LineProps {
   readonly row: ObjectRow
   readonly index: number
+  readonly faultIds: ReadonlySet<string> | undefined
   readonly isFocused: boolean
   readonly isChosen: boolean
   readonly isNew: boolean
@@ -311,7 +329,7 @@ const healthLabels = {
 
 const unknownStatus = { level: 'unknown', text: 'status unknown', reason: '' } as const
 
-function Line({ row, index, isFocused, isChosen, isNew, isUnknown, choose, fold }: LineProps) {
+function Line({ row, index, faultIds, isFocused, isChosen, isNew, isUnknown, choose, fold }: LineProps) {
   const { depth, kind, name, namespace, childCount, isOpen } = row
   const { level, text, reason } = isUnknown && row.key !== '' ? unknownStatus : row
   const classes = ['object-line', level, isFocused && 'at', isChosen && 'chosen', isNew && 'new']
@@ -349,6 +367,7 @@ function Line({ row, index, isFocused, isChosen, isNew, isUnknown, choose, fold 
         {namespace !== '' && namespace !== 'default' && depth === 0 && <span class="soft"> {namespace}</span>}
       </span>
       <span class="text" title={reason}>
+        {faultIds !== undefined && !isUnknown && <b class="fault-mark">fault {[...faultIds].join(', ')} </b>}
         {text}
         {reason !== '' && <span class="reason"> {reason}</span>}
       </span>
