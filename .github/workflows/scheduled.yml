@@ -50,6 +50,9 @@ jobs:
           dirname "$MAMBA_EXE" >> "$GITHUB_PATH"
       - if: startsWith(matrix.part, 'macos')
         run: sudo apt-get install -y --no-install-recommends procps lsof
+      # Ubuntu has no package firefox-esr, so this part needs the Firefox of the hosted runner.
+      - if: matrix.part == 'firefox'
+        run: firefox --version
       - if: matrix.part == 'systemd'
         run: sudo apt-get install -y --no-install-recommends qemu-system-x86 mmdebstrap debian-archive-keyring e2fsprogs
       - run: sudo -E env "PATH=$PATH" npm run test:long -- ${{ matrix.part }}

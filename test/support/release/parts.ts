@@ -49,6 +49,7 @@ export const parts: readonly Part[] = [
   { name: 'real-nodes', files: /^e2e\/real-nodes/ },
   { name: 'store', files: /^(store\/|e2e\/(etcd|external-etcd|store|watch-failover))/ },
   { name: 'full-store', files: /^e2e\/full-store/ },
+  { name: 'firefox', files: /^e2e\/firefox/ },
   { name: 'dashboard', files: /^(tools\/dashboard\/|e2e\/dashboard|docs\/lessons)/ },
   { name: 'clients', files: /^e2e\/(examples|envtest)/ },
   { name: 'clock', files: /^e2e\/clock/ },

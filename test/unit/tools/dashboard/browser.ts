@@ -18,10 +18,13 @@ function isExecutable(file: string): boolean {
   }
 }
 
-export const chromiumPath = (process.env.PATH ?? '')
-  .split(delimiter)
-  .flatMap(directory => names.map(name => join(directory, name)))
-  .find(isExecutable)
+export const findProgram = (programNames: readonly string[]): string | undefined =>
+  (process.env.PATH ?? '')
+    .split(delimiter)
+    .flatMap(directory => programNames.map(name => join(directory, name)))
+    .find(isExecutable)
+
+export const chromiumPath = findProgram(names)
 
 /** Options for `t.test` that skip the test unless long tests are enabled and Chromium is installed. */
 export const unlessChromium = {
