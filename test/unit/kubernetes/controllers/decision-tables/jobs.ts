@@ -582,7 +582,9 @@ t.test('a failed Job gives the values that the plan compared', async t => {
     const failedPod = podOf(`f${'x'.repeat(code)}`, { code })
     return { ...failedPod, metadata: { ...failedPod.metadata, resourceVersion: String(code) } }
   })
-  t.strictSame(explain(job({ podFailurePolicy }), failed).causes, [{ type: 'state', revision: 42, aspects: ['phase'] }])
+  t.strictSame(explain(job({ podFailurePolicy }), failed).causes, [
+    { type: 'state', revision: 42, stamp: 'uid-fxxx.0', aspects: ['phase'] }
+  ])
 })
 
 t.test('a Job that starts no pods names its parallelism, or the back-off of an index', async t => {
