@@ -46,9 +46,9 @@ code { font-size: 13px; overflow-wrap: anywhere }
 .warning { border-left: 3px solid #e69f00; padding-left: 0.7rem }
 @media (max-width: 480px) {
   table, tbody { display: block; width: 100% }
-  tr { display: grid; grid-template-columns: repeat(auto-fill, minmax(4.2rem, 1fr)); padding: 0.3rem 0; border-bottom: 1px solid var(--rule) }
+  tr { display: flex; flex-wrap: wrap; gap: 0 0.8rem; padding: 0.3rem 0; border-bottom: 1px solid var(--rule) }
   tr:first-child { display: none }
-  td { padding: 0.1rem 0.3rem 0.1rem 0; border: 0; text-align: left; overflow-wrap: anywhere }
+  td { padding: 0.1rem 0; border: 0; text-align: left; overflow-wrap: anywhere }
   td::before { content: attr(data-label); display: block; font-size: 12px; color: light-dark(#555, #a8adb5) }
 }
 @media print { details { display: none } }`

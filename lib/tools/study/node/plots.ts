@@ -7,7 +7,7 @@ import type { Statistic, VariantReport } from '../report/index.js'
 import { centered, colors, draw, labelLengthMax, shorten } from './drawing.js'
 
 /** Against the first field, only the dashes tell the lines apart, so that each colour keeps one meaning. */
-const seriesColor = '#333333'
+const seriesColor = 'currentColor'
 const dashes = ['none', '7 3', '2 3', '9 3 2 3']
 /** A curve has at most about this many corners, however many runs there are. */
 const cornersMax = 400

@@ -166,7 +166,9 @@ t.test('a study has the verdicts of `chaos run`, and a run that only measures ha
   const kill = '{ fault: { action: kill, targets: [scheduler] } }'
   const unfired = '{ fault: { action: api, targets: [scheduler], fail: 500, resource: secrets, for: 1s } }'
   t.equal(resultOf(`steps: [${unfired}, { expect: { get: namespaces } }]`), 'error')
-  t.equal(resultOf(`steps: [${kill}]`), 'error')
+  const write = '{ patch: namespace/default, with: { metadata: { labels: { a: b } } } }'
+  t.equal(resultOf(`steps: [${write}, ${kill}]`), 'error')
+  t.equal(resultOf(`steps: [${kill}, ${write}]`), 'passed')
   t.equal(resultOf(`steps: [${kill}]\nseries: { a: { metric: no_such_metric } }`), 'error')
   t.equal(resultOf(`steps: [${kill}]\nseries: { a: { get: namespaces } }`), 'measured')
   t.equal(resultOf(`steps: [${kill}, { count: { get: namespaces }, measure: a }]`), 'measured')
