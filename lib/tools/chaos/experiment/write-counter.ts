@@ -30,7 +30,7 @@ export class WriteCounter {
   /** The selected objects that the simulator has reported, with their revisions. */
   readonly #stored = new Map<string, number>()
   /** When the objects were last listed again. */
-  #relistedMs = Number.NEGATIVE_INFINITY
+  #relistedMs: number | undefined
   /** When the last watch began that ran to its end. */
   #watchedFromMs = Number.NEGATIVE_INFINITY
   #revision = 0
@@ -85,7 +85,8 @@ export class WriteCounter {
     const isOver = startDeadline(this.#host, catchUpTimeoutMs)
     for (; this.#watchedFromMs < listedMs || this.#revision < newest; yield)
       if (isOver()) return 'the API did not deliver the last writes'
-    if (this.#relistedMs >= fromMs) return 'a watch could not be resumed, so it missed some writes: use the simulator'
+    if (this.#relistedMs !== undefined && this.#relistedMs >= fromMs)
+      return 'a watch could not be resumed, so it missed some writes: use the simulator'
     return Number(list.value.revision)
   }
 
