@@ -40,6 +40,7 @@ export function checkPath(kind: KindSchema, steps: readonly PathStep[], value: u
 }
 
 const join = (text: string, name: string): string => (text === '' ? name : `${text}.${name}`)
+const inList = (text: string, name: string): string => (/^\d+$/.test(name) ? `${text}[${name}]` : `${text}[*].${name}`)
 const fieldOf = ({ text }: Place): string => text.replaceAll('[*]', '')
 const isScalar = ({ type }: Schema): boolean => type !== undefined && type !== 'object' && type !== 'array'
 
@@ -71,6 +72,8 @@ class PathChecker implements PathCheck {
     // 0 and false stand for a missing field.
     if (!value) return
     const text = String(value)
+    if (schema?.omitEmpty === true && schema.type !== 'string' && (value === '0' || value === 'false'))
+      return this.#require(false, `${place.text} is missing when it is ${text}: remove the quotes`)
     switch (schema?.type) {
       case 'integer':
       case 'number':
@@ -110,7 +113,7 @@ class PathChecker implements PathCheck {
     const steps: PathStep[] = [...place.steps, { kind: 'field', name }]
     const declared = getOwn(schema.properties ?? {}, name)
     if (declared !== undefined) return [{ schema: declared, steps, text }]
-    if (schema.type === 'array') this.problems.push(`${place.text} is a list: write ${place.text}[*].${name}`)
+    if (schema.type === 'array') this.problems.push(`${place.text} is a list: write ${inList(place.text, name)}`)
     else if (isScalar(schema)) this.problems.push(`${place.text} has no fields`)
     else if (!allowsAnyField(schema)) this.problems.push(this.#describeUnknownField(place, schema, name))
     else {

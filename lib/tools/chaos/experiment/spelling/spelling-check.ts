@@ -120,7 +120,7 @@ export class SpellingCheck {
     const { holder, word, description, knownWords = [], others, isPrivate, isPremise = false } = found
     const candidates = isPrivate === true ? [] : [...others, ...knownWords]
     const advice = candidates.length === 0 ? 'check its spelling' : formatSuggestions(word, candidates)
-    return { text: `no ${holder} had ${description} in the whole run: ${advice}`, isPremise }
+    return { text: `no ${holder} had ${description} during the run: ${advice}`, isPremise }
   }
 
   /** Returns undefined if the kind is not served yet. */

@@ -37,6 +37,8 @@ t.test('a path or a value that no object can have is rejected, with the right sp
     [pod, 'status.containerStatuses[*].ready', 'yes', /is true or false$/],
     [pod, 'status.containerStatuses[0].restartCount', 'none', /is a number$/],
     [pod, 'status.containerStatuses[0].state', 'running', /is a map/],
+    [pod, 'status.conditions.0.status', 'True', /write status.conditions\[0\]$/],
+    [node, 'spec.unschedulable', 'false', /remove the quotes$/],
     [pod, 'status.phase.name', null, /has no fields$/],
     [pod, 'status[0]', null, /is not a list$/],
     [pod, 'status.conditions[?(@.typ=="Ready")].status', 'True', /the nearest is type$/],
