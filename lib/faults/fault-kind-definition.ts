@@ -48,6 +48,8 @@ export interface FaultKind<Name extends string = string, Options = object> {
   readonly takesControlPlane?: true
   /** True if the host counts how often the fault fires. */
   readonly countsHits?: true
+  /** Returns true if the fault does nothing until a container of its pods starts. */
+  actsOnlyOnStart?(fault: FaultBase & Options): boolean
   /** True if validation depends on other faults of this kind, so that a host must inject them one at a time. */
   readonly isExclusive?: true
   /** Throws a FaultError if the options conflict. */

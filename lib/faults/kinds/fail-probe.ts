@@ -42,6 +42,7 @@ export const failProbe: FaultKind<'fail-probe', ContainerFilter & { readonly pro
   },
   addConditions: (conditions, resolved) =>
     addPodConditions(conditions, resolved, { effect: 'probe', probe: resolved.fault.probe }),
+  actsOnlyOnStart: ({ probe }) => probe === 'startup',
   misses({ fault, hit }) {
     const unaffected = hit.pods.filter(
       pod => !selectedContainers(pod, fault).some(({ probes }) => probes.includes(fault.probe))

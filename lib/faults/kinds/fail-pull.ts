@@ -20,6 +20,7 @@ export const failPull: FaultKind<'fail-pull', ContainerFilter> = {
   options: { container },
   rejection: podsRejection,
   addConditions: (conditions, resolved) => addPodConditions(conditions, resolved, { effect: 'pull' }),
+  actsOnlyOnStart: () => true,
   misses: containerMisses,
   warnings(resolved) {
     const isAnyRunning = resolved.hit.pods.some(pod =>

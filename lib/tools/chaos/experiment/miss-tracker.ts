@@ -1,6 +1,12 @@
 // Finds the pods that the faults of a run have missed, and says which checks have no verdict because of them.
 
-import { type FaultMiss, type FaultRecord, podPlaceMatcher, type RuntimeName } from '../../../faults/index.js'
+import {
+  type FaultMiss,
+  type FaultRecord,
+  faultKindOf,
+  podPlaceMatcher,
+  type RuntimeName
+} from '../../../faults/index.js'
 import type { Pod, Service } from '../../../kubernetes/kinds/index.js'
 import { names } from '../../../kubernetes/names/index.js'
 import { matchesLabels, selectorOfMap } from '../../../kubernetes/object/index.js'
@@ -19,9 +25,12 @@ interface TrackedMiss {
   readonly miss: FaultMiss
   /** The keys are UIDs. This is undefined if the pods could not be read. */
   pods: Map<unknown, MissedPod> | undefined
+  /** True once the fault has turned out to hit after all. */
+  isVoid?: boolean
 }
 
 const readEveryMs = 1_000
+const noStartText = 'no container of its pods started while this fault was active, so it tested nothing'
 const realRuntimes: readonly RuntimeName[] = ['runc', 'module', 'program']
 
 export class MissTracker {
@@ -46,7 +55,7 @@ export class MissTracker {
     for (let dueMs = 0; !isFinished() || seenCount < disruptions.length; yield) {
       for (; seenCount < disruptions.length && disruptions[seenCount]?.response?.done !== false; seenCount++) {
         const injection = disruptions[seenCount] as Injection
-        const added = this.#track(injection, injection.response?.value?.misses)
+        const added = this.#track(injection, missesOf(injection))
         yield* this.#findPods(added)
         active.push(...added)
       }
@@ -73,7 +82,7 @@ export class MissTracker {
     const hasWebhooks = manifestsOf(this.#experiment).some(isWebhookConfiguration)
     const context = { isSimulator: this.#host.name === 'simulator', hasWebhooks }
     return this.#tracked
-      .filter(({ injection }) => injection.atMs < endedMs + 1)
+      .filter(({ injection, isVoid }) => isVoid !== true && injection.atMs < endedMs + 1)
       .filter(({ miss, pods }) => couldChange(miss, pods && [...pods.values()], observed, context))
       .map(({ injection: { step }, miss }) =>
         formatProblemAt(
@@ -99,17 +108,16 @@ export class MissTracker {
     const pods = yield* this.#read<Pod>(names.pods)
     const services = yield* this.#read<Service>(names.services)
     for (const tracked of ofPods) {
-      if (pods === undefined || services === undefined) tracked.pods = undefined
+      if (tracked.miss.text === noStartText) tracked.isVoid ||= hasHeldStart(tracked.miss, pods ?? [])
+      else if (pods === undefined || services === undefined) tracked.pods = undefined
       else yield* this.#addPods(tracked, pods, services)
     }
   }
 
   *#addPods({ miss, pods: known }: TrackedMiss, pods: readonly Pod[], services: readonly Service[]): Task<void> {
-    const isPlaced = podPlaceMatcher(miss.places)
-    const isMissed = ({ metadata: { name = '', namespace = '', labels = {} }, spec, status }: Pod): boolean =>
-      status?.phase !== 'Succeeded' &&
-      !(workloadClientLabel in labels) &&
-      isPlaced({ name, namespace, labels, node: spec.nodeName ?? '' })
+    const isPlaced = placeMatcherOf(miss.places)
+    const isMissed = (pod: Pod): boolean =>
+      pod.status?.phase !== 'Succeeded' && !(workloadClientLabel in (pod.metadata.labels ?? {})) && isPlaced(pod)
     const added = pods.filter(pod => known?.has(pod.metadata.uid) === false && isMissed(pod))
     if (added.length === 0) return
     for (const [pod, imitations] of yield* findImitations(this.#host, added)) {
@@ -126,6 +134,28 @@ export class MissTracker {
     const list = yield* this.#client.list(selectAll(kind.plural))
     return list.ok ? (list.value.items as readonly T[]) : undefined
   }
+}
+
+/** A fault that waits for a container to start has missed everything until one does. */
+function missesOf({ step, response }: Injection): readonly FaultMiss[] {
+  if (response?.value === undefined) return []
+  const { misses = [], targets } = response.value
+  if (faultKindOf(step.fault).actsOnlyOnStart?.(step.fault) !== true) return misses
+  return [...misses, { text: noStartText, aspect: 'cluster', places: targets }]
+}
+
+function hasHeldStart({ places }: FaultMiss, pods: readonly Pod[]): boolean {
+  const isHeld = ({ status }: Pod): boolean =>
+    [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].some(
+      ({ started, state }) => started !== true && state?.terminated === undefined
+    )
+  return pods.filter(placeMatcherOf(places)).some(isHeld)
+}
+
+function placeMatcherOf(places: readonly string[]): (pod: Pod) => boolean {
+  const isPlaced = podPlaceMatcher(places)
+  return ({ metadata: { name = '', namespace = '', labels = {} }, spec }) =>
+    isPlaced({ name, namespace, labels, node: spec.nodeName ?? '' })
 }
 
 const isOfRuntimes = (imitation: Imitation | null, { runtimes }: FaultMiss): boolean =>

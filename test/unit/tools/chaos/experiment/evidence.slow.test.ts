@@ -134,6 +134,23 @@ t.test('a fault that does nothing gives no verdict, even on a check that fails',
   }
 })
 
+t.test('a fault that waits for a container to start gives a verdict only if one does', async t => {
+  const runWith = (target, ...steps) =>
+    run({
+      manifests: [podOf('web'), idle],
+      steps: [
+        { fault: { action: 'fail-pull', targets: [target] } },
+        ...steps,
+        { wait: '3s' },
+        { expect: { get: 'pod/web' } }
+      ]
+    })
+  const scaleUp = { patch: 'deployment/idle', with: { spec: { replicas: 1 } } }
+  t.match((await runWith('pod/web')).errors[0], /no container of its pods started/)
+  t.match((await runWith('pod/app=idel', scaleUp)).errors[0], /no container of its pods started/)
+  t.equal((await runWith('pod/app=idle', scaleUp)).result, 'passed')
+})
+
 t.test('a run that only measures has no verdict', async t => {
   const steps = [{ fault: { action: 'kill', targets: ['scheduler'] } }, { count: { get: 'nodes' }, measure: 'nodes' }]
   t.hasStrict(await run({ probes: [{ call: 'api/read' }], steps }), { result: 'error', isUnchecked: true })

@@ -52,8 +52,9 @@ function placesOf(condition) {
   return [...keys.map(([map, key]) => ({ map, key, isKey: true })), ...values.map(([map, key]) => ({ map, key }))]
 }
 
-/** kubectl accepts a resource in the singular and in any case. */
-const normalizeResource = text => text.replace(/^[^/]+/, resource => resource.toLowerCase().replace(/s$/, ''))
+/** kubectl accepts a resource in the singular and in any case, and `po` is short for a pod. */
+const normalizeResource = text =>
+  text.replace(/^[^/]+/, resource => resource.toLowerCase().replace(/s$/, '').replace(/^po$/, 'pod'))
 
 /** Changes the document, and describes the change. It returns undefined if the file means the same. */
 function misspellOne(document) {
