@@ -2,7 +2,7 @@
 
 import { historyNameOf, parseTime } from '../../../../kubernetes/object/index.js'
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
-import { lastRestoreOf } from '../../../../observability/history/why/index.js'
+import { type Change, isRemoval, isWrite, lastRestoreOf } from '../../../../observability/history/why/index.js'
 import type { ObjectRecord, TracedObject } from '../../../../runtime/trace/index.js'
 
 /**
@@ -10,9 +10,6 @@ import type { ObjectRecord, TracedObject } from '../../../../runtime/trace/index
  * the restore that brought it back, or that removed the object.
  */
 export type VersionOrigin = 'written' | 'earlier' | 'restored'
-
-/** A creation is stored within this time of its timestamp, unless the store is slow. */
-const creationLagMsMax = 2_000
 
 /** `object` is the version's object, or the last one before a removal. */
 export function originOf(history: ClusterHistory, version: ObjectRecord, object: TracedObject): VersionOrigin {
@@ -41,10 +38,13 @@ function isRestored(history: ClusterHistory, version: ObjectRecord, object: Trac
 
 /** Whether the first version of an object that the record has, or the first after a removal, is its creation. */
 export function isCreation(history: ClusterHistory, { revision, atUs }: ObjectRecord, object: TracedObject): boolean {
-  const write = history.causes.at().write(revision, atUs)
-  if (write?.entry.object === historyNameOf(object)) return write.entry.previous === 0
-  const createdMs = parseTime(String(object.metadata.creationTimestamp))
-  const isOld =
-    history.time.isKnown && createdMs !== undefined && createdMs + creationLagMsMax <= history.time.msAt(atUs)
-  return !isOld && (history.sinceUs === 0 || atUs > history.sinceUs)
+  const causes = history.causes.at()
+  const name = historyNameOf(object)
+  const write = causes.write(revision, atUs)
+  if (write?.entry.object === name) return write.entry.previous === 0
+  // An API server that dies just after the commit records nothing.
+  const isEarlier = (change: Change): boolean => change.atUs < atUs && (isWrite(change) || change.isRemoval === true)
+  const earlier = causes.changesOf(name).findLast(isEarlier)
+  if (earlier !== undefined) return isRemoval(earlier)
+  return !isOlderThanRecord(history, object) && (history.sinceUs === 0 || atUs > history.sinceUs)
 }

@@ -46,7 +46,18 @@ t.test('a change from before the start of the cluster has no time', async t => {
   const old = [stored(0, 1, map('11:00:00', 1)), stored(0, 2, map('11:00:00', 2)), stored(9, 3, map('11:00:00', 3))]
   t.strictSame(changesIn([clock, ...old]), ['9 changed', 'earlier changed', 'earlier first seen'])
   t.strictSame(changesIn([clock, stored(0, 1, map('12:00:00', 1))]), ['0 created'])
-  t.strictSame(changesIn([clock, stored(9 * second, 7, map('12:00:01', 1))]), ['9000000 first seen'])
+  const late = stored(9 * second, 7, map('12:00:01', 1))
+  t.strictSame(changesIn([clock, late]), ['9000000 created'], 'a creation can be seen late, without its write')
+  const entry = {
+    type: 'write',
+    object: 'ConfigMap/default/a',
+    resource: 'configmaps',
+    revision: 5,
+    previous: 0,
+    changes: []
+  }
+  const creation = { what: 'history', atUs: second, clusterMs: 0, address: 'control-0/apiserver', entry }
+  t.strictSame(changesIn([clock, creation, late]), ['9000000 first seen'], 'an earlier version has been skipped')
 })
 
 t.test('a restore is not shown as a creation or a deletion', async t => {
