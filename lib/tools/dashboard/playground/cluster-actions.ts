@@ -14,7 +14,7 @@ import {
   type ObjectAction,
   type RaftAction
 } from '../actions/index.js'
-import { type ActionResult, performObjectAction, readObjects } from '../manifests/index.js'
+import { type ActionResult, performObjectAction } from '../manifests/index.js'
 import { rejectedAction } from './interactive-simulation-base.js'
 import type { RaftActionRunner } from './raft-action-runner.js'
 
@@ -42,8 +42,6 @@ function performRaftAction(action: RaftAction, { cluster, raft }: ActionTarget):
 
 function changeObjects(action: ObjectAction, { cluster, objects }: ActionTarget): PendingResult<ActionResult> {
   const { timeline, cluster: clock } = cluster.world
-  const parsed = action.action === 'apply' ? readObjects(action.text) : undefined
-  if (typeof parsed === 'string') return rejectedAction(parsed)
   const object = 'key' in action ? objects.referenceOf(action.key) : undefined
   if ('key' in action && object === undefined)
     return rejectedAction(`${describeObjectKey(action.key)} no longer exists.`)

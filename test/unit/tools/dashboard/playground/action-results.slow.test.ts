@@ -54,7 +54,9 @@ function perform(action: any, us = 0): any[] {
 pass(5 * second)
 
 t.test('an action in a paused run gets its real result when time passes', async t => {
-  t.match(perform({ action: 'apply', text: 'a: [1' }), [{ ok: false, text: /line 1: did not find expected/ }])
+  t.hasStrict(perform({ action: 'apply', text: 'a: [1' }), [{ isProvisional: true }])
+  pass(second)
+  t.match(page.results.splice(0), [{ ok: false, text: /line 1: did not find expected/ }])
   const [provisional, final] = perform({ action: 'scale', key: web, replicas: -1 }, second)
   t.hasStrict(provisional, { isProvisional: true })
   t.match(final, { ok: false, text: /greater than or equal to 0/ })

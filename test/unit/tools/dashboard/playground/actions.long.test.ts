@@ -89,11 +89,9 @@ async function testObjects(t, tab: Tab): Promise<void> {
 
   await t.test('a manifest that is applied in a pause gets its real result', options, async () => {
     await tab.apply('a: [1')
-    await result('did not find expected')
-    await tab.apply(configMap('Bad_', {}))
     await result('This takes effect when you resume time')
     await tab.press('real')
-    await result('Invalid value')
+    await result('did not find expected')
   })
 
   await t.test('Edit takes the focus, and returns it to its button', options, async t => {
