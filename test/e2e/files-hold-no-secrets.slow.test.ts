@@ -94,7 +94,7 @@ const inputs = {
     steps: [
       { apply: [pod('expands', expands)] },
       { wait: '3s' },
-      { expect: { get: 'pods', where: { 'status.containerStatuses': 'none' } } }
+      { expect: { get: 'pods', where: { 'status.containerStatuses[0].state.waiting.message': 'none' } } }
     ]
   },
   'malformed.yaml': {

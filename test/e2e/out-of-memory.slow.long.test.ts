@@ -46,8 +46,8 @@ t.test('a traced seed of `sim` exits with 2', { skip: skipUnlessLong, timeout: 3
   const system = write(
     'system.ts',
     `import { defineSystem, start } from 'kabuki/actors'
-const leaky = { name: 'leaky', init() { ${leak} }, on: {} }
-export default defineSystem({ machines: { a: { leaky: start(leaky) } }, invariants: {} })`
+const leaky = { init() { ${leak} }, on: {} }
+export default defineSystem({ machines: { a: { leaky: start(leaky) } }, always: { holds: () => true } })`
   )
   const { code, stdout } = await run('sim', system, '--trace', path.join(folder, 'trace'), '--junit', junit)
   t.equal(code, 2)
