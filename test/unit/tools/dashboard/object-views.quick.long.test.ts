@@ -99,7 +99,7 @@ t.test('the object views work in Chromium', { ...unlessChromium, timeout: 3 * ti
     await page.getByText('Who watches each kind').click()
     await page.locator('.watches dd', { hasText: 'control-0/scheduler' }).waitFor()
     await openTab('Load')
-    await page.getByText('1 responses: median 4 ms').waitFor()
+    await page.getByText('1 response: median 4 ms').waitFor()
   })
 
   await t.test('no view overflows the page, and no text is interpreted as markup', async t => {
