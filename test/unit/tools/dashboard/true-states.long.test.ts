@@ -3,8 +3,6 @@
 import t from 'tap'
 import { serveSite } from '../../../../bin/commands/playground/site-server.js'
 import { playgroundSite } from '../../../../bin/commands/playground/static-site.js'
-import { readStudy, StudyResults } from '../../../../lib/tools/study/index.js'
-import { renderStudyPage } from '../../../../lib/tools/study/node/index.js'
 import { openChromium, unlessChromium } from './browser.js'
 
 const options = { ...unlessChromium, timeout: 240_000 }
@@ -80,20 +78,4 @@ t.test('the label of an advance stays clear of the marks on a phone', options, a
   const { y, height } = await label.boundingBox()
   const marks = await page.locator('.strip svg').boundingBox()
   t.ok(y + height <= marks.y + 1)
-})
-
-t.test("a study's wide table does not shrink its plots on a phone", options, async t => {
-  const text =
-    'vary: { cluster.stores: [1, 3], cluster.controllerManagers: [1, 2], cluster.apiservers: [1, 2] }\nsteps: [{ fault: { action: kill, targets: [apiserver] } }, { wait: { get: pods }, measure: time }]'
-  const study = readStudy('wide.yaml', text, {})
-  const results = new StudyResults(study)
-  const measures = [{ name: 'time', unit: 'ms', value: 1234 }]
-  const run = { seed: 1, result: 'passed', measures, series: [], marks: [], failures: [], warnings: [] }
-  for (const variant of study.variants) results.add(variant, run)
-  const browser = await openChromium()
-  t.teardown(() => browser.close())
-  const page = await browser.newPage(phone)
-  await page.setContent(renderStudyPage(results.report({ host: 'simulator', version: '1', seeds: 1 }, () => 'open')))
-  t.ok((await page.locator('table').boundingBox()).width > phone.viewport.width)
-  t.equal(await page.evaluate('document.documentElement.scrollWidth'), phone.viewport.width)
 })

@@ -41,6 +41,7 @@ t.test('the page is dark in a dark theme, fits a phone, and claims no check', un
   t.ok((await brightnessOf('figure:nth-child(2) [aria-label=line] path', 'stroke')) > 100, 'the lines can be seen')
   const hidden = await page.$$eval('td', cells => cells.filter(cell => cell.getBoundingClientRect().right > innerWidth))
   t.equal(hidden.length, 0, 'each cell of the table is on the screen')
+  t.equal(await page.evaluate('document.documentElement.scrollWidth'), 360, 'nothing shrinks the plots')
   const ticks = await page.$$eval(
     'section:last-of-type figure:first-child [aria-label="x-axis tick label"] text',
     all => all.map(({ textContent }) => Number(textContent))
