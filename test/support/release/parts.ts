@@ -19,7 +19,7 @@ export const parts: readonly Part[] = [
   {
     name: 'simulations',
     files:
-      /^(tools\/(chaos\/|study\/|checkers\/|dashboard\/playground\/election|user-actors\/benchmark)|observability\/history\/|hosts\/simulator\/|faults\/(?!stacking)|kubernetes\/controllers|simulation\/(matrix|probes))/,
+      /^(tools\/(chaos\/|study\/(?!page)|checkers\/|dashboard\/playground\/election|user-actors\/benchmark)|observability\/history\/|hosts\/simulator\/|faults\/(?!stacking)|kubernetes\/controllers|simulation\/(matrix|probes))/,
     isBackground: true
   },
   { name: 'systemd', files: /^platforms\/systemd/, isBackground: true },
@@ -50,7 +50,7 @@ export const parts: readonly Part[] = [
   { name: 'store', files: /^(store\/|e2e\/(etcd|external-etcd|store|watch-failover))/ },
   { name: 'full-store', files: /^e2e\/full-store/ },
   { name: 'firefox', files: /^e2e\/firefox/ },
-  { name: 'dashboard', files: /^(tools\/dashboard\/|e2e\/dashboard|docs\/lessons)/ },
+  { name: 'dashboard', files: /^(tools\/(dashboard\/|study\/page)|e2e\/dashboard|docs\/lessons)/ },
   { name: 'clients', files: /^e2e\/(examples|envtest)/ },
   { name: 'clock', files: /^e2e\/clock/ },
   { name: 'actors', files: /^(tools\/user-actors\/|docs\/actors)/ },
