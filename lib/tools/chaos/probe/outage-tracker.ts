@@ -51,7 +51,7 @@ export interface ProbeReport {
   readonly latencyMs: Latency | null
   /** The nodes from which calls were made, in the order of their first call. */
   readonly nodes: readonly string[]
-  /** These include the texts of the doubts. */
+  /** These include the texts of the doubts, except that of skipped time, of which the run itself warns. */
   readonly warnings: readonly string[]
   readonly doubts: readonly ProbeDoubt[]
 }
@@ -212,7 +212,7 @@ export class OutageTracker {
       degraded: this.#degraded,
       latencyMs: this.#latency.report(),
       nodes: [...this.#nodes],
-      warnings: [...this.#warnings, ...doubts.map(({ text }) => text)],
+      warnings: [...this.#warnings, ...doubts.filter(doubt => doubt !== skippedTimeDoubt).map(({ text }) => text)],
       doubts
     }
   }

@@ -1,6 +1,7 @@
 // Tests how outages are merged into periods, and what a probe reports about time in which it did not call.
 
 import t from 'tap'
+import { doubtsAboutBounds } from '../../../../../lib/tools/chaos/experiment/index.js'
 import { formatProbeReport, OutageTracker, toClusterMs } from '../../../../../lib/tools/chaos/probe/index.js'
 
 /** Each character takes 100 ms. An `x` is a failed call, a dot is a successful one, and `|` skips a minute. */
@@ -81,4 +82,30 @@ t.test('only skipped time is added to the time of the host', async t => {
     [100, 150, 200, 900].map(ms => toClusterMs({ scale: 1, advances }, ms)),
     [100, 650, 1_200, 1_900]
   )
+})
+
+t.test('a fault that lasts through skipped time is a doubt, although no call failed', async t => {
+  const reportWith = faultEndMs => {
+    const tracker = new OutageTracker(100)
+    tracker.recordFault({ text: 'kill', atMs: 50 })(faultEndMs)
+    for (const atMs of [0, 100, 200, 400]) tracker.recordCall(atMs, { isAnswered: true, why: '' }, atMs === 400)
+    return tracker.report({ scale: 1, advances: [{ atMs: 250, untilMs: 350, byMs: 60_000, isSkipped: true }] })
+  }
+  const { doubts, warnings } = reportWith(500)
+  t.match(doubts[0].text, /in the time that `clock` skipped/)
+  t.strictSame(warnings, [])
+  t.strictSame(reportWith(150).doubts, [])
+})
+
+t.test('a pod that stops without a preStop hook leaves open only the bounds that a second could break', async t => {
+  const tracker = new OutageTracker(100)
+  const backend = { uid: 'a', isReady: true, hasPreStop: false, skipsStartup: false }
+  for (let call = 0; call < 200; call++)
+    tracker.recordCall(call * 100, { isAnswered: true, why: '', backends: call < 50 ? [backend] : [] })
+  const doubtCounts = (atLeast, atMost) => {
+    const probe = { everyMs: 100, answered: { atLeast }, longestOutageMs: { atMost }, latencyMs: [] }
+    return doubtsAboutBounds(probe, tracker.report()).map(reasons => reasons.length)
+  }
+  t.strictSame(doubtCounts(0.99, 500), [1, 1])
+  t.strictSame(doubtCounts(0.9, 2_000), [0, 0])
 })
