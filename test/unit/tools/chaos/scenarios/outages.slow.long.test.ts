@@ -1,4 +1,5 @@
-// Runs the rebuilt outages of examples/outages in the simulator. `npm run test:slow` runs a few that are quick.
+// Runs the rebuilt outages of examples/outages in the simulator. `npm run test:slow` runs one for each part of the
+// model.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
@@ -15,6 +16,7 @@ const quick = [
   'service-selects-version',
   'rolling-update-with-rwo-volume',
   'budget-selects-job-pods',
+  'webhook-blocks-own-pods',
   'replicas-overrides-autoscaler',
   'liveness-kills-slow-start'
 ]

@@ -5,10 +5,11 @@ import t from 'tap'
 import { ApiClient, Informer, resources } from '../../../../lib/kubernetes/client/index.js'
 import { answerEffects, History } from '../../../../lib/observability/history/why/index.js'
 import { conditionOf, inDefault } from '../../../simulation/simulated-cluster.js'
+import { isLong } from '../../../support/long.js'
 import { ExplainedCluster } from './explained-cluster.js'
 import { apps, templateOf } from './workload-cluster.js'
 
-const seeds = Array.from({ length: 10 }, (_, index) => index + 1)
+const seeds = Array.from({ length: isLong ? 10 : 2 }, (_, index) => index + 1)
 
 t.setTimeout(1_200_000)
 

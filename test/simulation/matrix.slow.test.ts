@@ -1,6 +1,5 @@
 // Replays the recorded columns of `npm run compare -- matrix` in the simulator. No cell may differ from upstream,
-// unless `simulator-differences.txt` lists it. Sealed cells are not looked at. `npm run test:slow` replays every
-// fourth column.
+// unless `simulator-differences.txt` lists it. Sealed cells are not looked at.
 
 import t from 'tap'
 import { Probes } from '../compare/faults/experiment.js'
@@ -11,17 +10,15 @@ import { experimentOf } from '../compare/faults/matrix/run-column.js'
 import { isSealed, sealedColumns } from '../compare/faults/matrix/sealed.js'
 import { sheetColumns } from '../compare/faults/matrix/sheets.js'
 import { SimulatedPlane } from '../compare/faults/planes/simulator.js'
-import { isLong, skipUnlessLong } from '../support/long.js'
 
-const open = sheetColumns.filter(({ name }) => !sealedColumns.includes(name)).filter(isRecorded)
-const chosen = open.filter(({ id, baselineId }, index) => isLong || id === baselineId || index % 4 === 1)
+const open = sheetColumns.filter(({ name }) => !sealedColumns.includes(name))
 const results = new Map()
 const judged: Cell[] = []
 
 t.setTimeout(1_200_000)
 
 // The column without a fault comes first, because the others are compared with it.
-for (const column of chosen)
+for (const column of open.filter(isRecorded))
   t.test(`workloads behave as on upstream: ${column.id}`, async t => {
     const experiment = experimentOf(column)
     const run = await Probes.run(experiment, new SimulatedPlane(experiment, 1))
@@ -35,6 +32,4 @@ for (const column of chosen)
     )
   })
 
-t.test('the known differences are reported as misses', { skip: skipUnlessLong }, async t =>
-  t.comment(formatCellMisses(judged, 'simulator'))
-)
+t.test('the known differences are reported as misses', async t => t.comment(formatCellMisses(judged, 'simulator')))

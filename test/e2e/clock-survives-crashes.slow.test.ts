@@ -2,7 +2,6 @@
 
 import * as path from 'node:path'
 import t from 'tap'
-import { skipUnlessLong } from '../support/long.js'
 import { command, runNode, TestCluster, until } from './cli-cluster-harness.js'
 
 const hourMs = 3_600_000
@@ -42,25 +41,21 @@ t.test('the clock does not go back after a crash during an advance', async t => 
   t.not((await advance).code, 0, 'the crash interrupted the advance')
 })
 
-t.test('a fast clock does not go back after a crash', { skip: skipUnlessLong }, async t => {
+t.test('a fast clock does not go back after a crash', async t => {
   const cluster = await up(t, { args: ['--time-scale', '60'] })
   await checkCrash(t, cluster, await awaitStampMs(cluster, hourMs / 5))
 })
 
-t.test(
-  'a restored cluster continues from the last write of its backup, and not from a later deadline',
-  { skip: skipUnlessLong },
-  async t => {
-    const source = await up(t, {})
-    await source.kabukiOk('clock', 'advance', '2d')
-    await source.kubectlOk('create', 'configmap', 'deadline', '--from-literal=time=2999-01-01T00:00:00Z')
-    const beforeMs = await stampMs(source)
-    const file = path.join(source.dataDir, 'backup.snap')
-    const dataDir = path.join(source.dataDir, 'restored')
-    await source.kabukiOk('store', 'save', file)
-    await source.end()
-    t.equal((await runNode([command, 'store', 'restore', file, '--data-dir', dataDir])).code, 0)
-    const afterMs = await stampMs(await up(t, { dataDir }))
-    t.ok(afterMs >= beforeMs && afterMs < beforeMs + hourMs, `it resumed ${afterMs - beforeMs} ms after the last write`)
-  }
-)
+t.test('a restored cluster continues from the last write of its backup, and not from a later deadline', async t => {
+  const source = await up(t, {})
+  await source.kabukiOk('clock', 'advance', '2d')
+  await source.kubectlOk('create', 'configmap', 'deadline', '--from-literal=time=2999-01-01T00:00:00Z')
+  const beforeMs = await stampMs(source)
+  const file = path.join(source.dataDir, 'backup.snap')
+  const dataDir = path.join(source.dataDir, 'restored')
+  await source.kabukiOk('store', 'save', file)
+  await source.end()
+  t.equal((await runNode([command, 'store', 'restore', file, '--data-dir', dataDir])).code, 0)
+  const afterMs = await stampMs(await up(t, { dataDir }))
+  t.ok(afterMs >= beforeMs && afterMs < beforeMs + hourMs, `it resumed ${afterMs - beforeMs} ms after the last write`)
+})

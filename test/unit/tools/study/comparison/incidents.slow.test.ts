@@ -2,7 +2,6 @@
 
 import t from 'tap'
 import { reportLines } from '../../../../../lib/tools/study/index.js'
-import { isLong } from '../../../../support/long.js'
 import { compare, readIncident } from './compare.js'
 
 const mechanisms = {
@@ -22,12 +21,10 @@ const mechanisms = {
 /** With one seed, a Job's pod that starts a second later by luck would be the first difference. */
 const seedCounts = { 'store-out-of-space': 2 }
 
-const names = isLong ? Object.keys(mechanisms) : ['dead-webhook', 'slow-store-disk', 'statefulset-on-dead-node']
-
 t.setTimeout(600_000)
 
-for (const name of names)
+for (const [name, mechanism] of Object.entries(mechanisms))
   t.test(`the comparison of ${name} with its twin names the mechanism`, async t => {
     const report = compare(readIncident(name), readIncident(`${name}-fixed`), [], seedCounts[name] ?? 1)
-    t.match(reportLines(report, 400).join(' ').replace(/\s+/g, ' '), mechanisms[name])
+    t.match(reportLines(report, 400).join(' ').replace(/\s+/g, ' '), mechanism)
   })

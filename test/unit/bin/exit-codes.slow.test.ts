@@ -6,7 +6,6 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { startCluster } from '../../../lib/index.js'
-import { skipUnlessLong } from '../../support/long.js'
 import { skipUnlessLinux } from '../../support/prerequisites.js'
 import { testdir } from '../../support/testdir.js'
 import { registerSource, writeSystemFile } from '../tools/user-actors/fixture-run-user-files.js'
@@ -72,16 +71,12 @@ t.test('random faults do not pass without a fault', { timeout }, async t => {
   t.match(kabuki('chaos', 'run', '--seed', '1', '--for', '1ms'), noFault)
 })
 
-t.test(
-  'random faults check the API by default, and do not pass if they check nothing',
-  { timeout, skip: skipUnlessLong },
-  async t => {
-    const cluster = await startCluster()
-    t.teardown(() => cluster.stop())
-    const args = ['chaos', 'run', '--seed', '1', '--for', '3s', '--data-dir', cluster.dataDir]
-    const checked = JSON.parse(kabuki(...args, '--faults', 'slow', '-o', 'json').stdout)
-    t.ok(checked.operations > 0)
-    t.match(kabuki(...args, '--faults', 'slow', '--no-check'), { status: 2, stdout: /nothing was checked/ })
-    t.match(kabuki(...args, '--faults', 'kill-pod', '--no-check'), { status: 2, stdout: /no fault had an effect/ })
-  }
-)
+t.test('random faults check the API by default, and do not pass if they check nothing', { timeout }, async t => {
+  const cluster = await startCluster()
+  t.teardown(() => cluster.stop())
+  const args = ['chaos', 'run', '--seed', '1', '--for', '3s', '--data-dir', cluster.dataDir]
+  const checked = JSON.parse(kabuki(...args, '--faults', 'slow', '-o', 'json').stdout)
+  t.ok(checked.operations > 0)
+  t.match(kabuki(...args, '--faults', 'slow', '--no-check'), { status: 2, stdout: /nothing was checked/ })
+  t.match(kabuki(...args, '--faults', 'kill-pod', '--no-check'), { status: 2, stdout: /no fault had an effect/ })
+})
