@@ -1,5 +1,5 @@
 // Checks that the links and paths in the documentation exist, as do the pages that the source refers to.
-// test/e2e/package.slow.long.test.ts does the same for the package.
+// test/e2e/package.slow.test.ts does the same for the package.
 
 import { fileURLToPath } from 'node:url'
 import t from 'tap'

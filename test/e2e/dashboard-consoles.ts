@@ -1,5 +1,5 @@
 // Tests pod logs and terminals in the dashboard of a running cluster, covering access control and rendering in a
-// browser. `dashboard.slow.long.test.ts` provides the cluster.
+// browser. `dashboard.slow.test.ts` provides the cluster.
 
 import { once } from 'node:events'
 import { get, type IncomingMessage } from 'node:http'

@@ -1,4 +1,4 @@
-// Runs the table of fault test cases on the threaded runtime. test/unit/faults/fault-table-simulated.slow.long.test.ts
+// Runs the table of fault test cases on the threaded runtime. test/unit/faults/fault-table-simulated.slow.test.ts
 // runs the same table in the simulator.
 
 import { setTimeout as sleep } from 'node:timers/promises'

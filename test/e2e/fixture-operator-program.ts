@@ -1,4 +1,4 @@
-// The program that `cluster-run-operator-from-manifest.slow.long.test.ts` runs. It starts a child process, acquires a
+// The program that `cluster-run-operator-from-manifest.slow.test.ts` runs. It starts a child process, acquires a
 // Lease, and then serves webhooks on the port in its first argument. It prints the child's PID, and prints the status
 // code of the Lease request once it is listening.
 

@@ -1,4 +1,4 @@
-// `npm run test:long` sets KABUKI_LONG, and runs every test file with `.long` in its name.
+// `npm run test:long` sets KABUKI_LONG, and runs every `.long.test.ts` file and every file that imports this one.
 
 export const isLong = process.env.KABUKI_LONG === '1'
 

@@ -1,4 +1,4 @@
-// `npm test -- --root` runs every test file with `.root` in its name. Those files check more when root runs them.
+// `npm test -- --root` runs every test file that imports this one. Those files check more when root runs them.
 
 import { accessSync, constants } from 'node:fs'
 import { skipUnlessLinux } from './prerequisites.js'

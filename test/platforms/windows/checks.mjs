@@ -1,6 +1,6 @@
 // Checks what the manual does not show. Windows Node runs this in a project that has kabuki installed.
 // Under Wine, a check is skipped if a probe, which does not use kabuki, finds a fault of Wine. On real Windows,
-// e2e/package.slow.long.test.ts runs this file and allows no skip.
+// e2e/package.slow.test.ts runs this file and allows no skip.
 
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'

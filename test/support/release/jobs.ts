@@ -4,14 +4,14 @@ import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { missingClient } from '../../../build/kubectl-helm-binaries.js'
 import { kubernetesVersions } from '../../../lib/kubernetes/feature-gates/index.js'
-import { findTestFiles, isInTier, usesClusterHarness } from '../runner/test-files.js'
+import { findTestFiles, hasLongTests, usesClusterHarness } from '../runner/test-files.js'
 import { partOf, parts } from './parts.js'
 import { type Job, timeoutMsOf } from './run-jobs.js'
 
 const node = process.execPath
 const tools = join(process.env.KABUKI_TEST_TOOLS ?? '/opt/kabuki-test-tools', 'bin')
 const prometheus = join(tools, 'prometheus')
-const longFiles = findTestFiles().filter(file => isInTier(file, 'long'))
+const longFiles = findTestFiles().filter(hasLongTests)
 const noKubectl = missingClient('kubectl')
 const longVariables = { KABUKI_LONG: '1', PATH: tools + delimiter + process.env.PATH }
 

@@ -10,7 +10,7 @@ import { Report, sourcePathOf } from './report.js'
 import { runSuites } from './run-suites.js'
 import { selectFiles } from './select.js'
 import { type Suite, suitesOf } from './suites.js'
-import { findTestFiles, hasOnlyLongTests, isInTier, testRoot, usesClusterHarness } from './test-files.js'
+import { detectsRoot, findTestFiles, hasOnlyLongTests, isSlow, testRoot, usesClusterHarness } from './test-files.js'
 
 const usage = `Usage:
   npm test                  Runs the quick tests.
@@ -57,9 +57,9 @@ const { values, positionals } = parseArguments()
 function chooseFiles(): string[] {
   const named = [...new Set(positionals.flatMap(filesAt))]
   const candidates = positionals.length > 0 ? named : allFiles.filter(isRunnable)
-  if (values.root) return candidates.filter(file => isInTier(file, 'root'))
-  if (values.slow) return candidates.filter(file => isInTier(file, 'slow'))
-  return positionals.length > 0 ? candidates : candidates.filter(file => !isInTier(file, 'slow'))
+  if (values.root) return candidates.filter(detectsRoot)
+  if (values.slow) return candidates.filter(isSlow)
+  return positionals.length > 0 ? candidates : candidates.filter(file => !isSlow(file))
 }
 
 const chosen = chooseFiles()

@@ -4,7 +4,7 @@ import { readdirSync } from 'node:fs'
 import t from 'tap'
 import { selectFiles } from './select.js'
 import { suitesOf } from './suites.js'
-import { findTestFiles, imports, isInTier, tiersOf } from './test-files.js'
+import { detectsRoot, findTestFiles, hasLongTests, hasOnlyLongTests, isSlow } from './test-files.js'
 
 t.test('a path selects a folder, a file, or the files that start with it', async t => {
   const log = 'unit/store/raft/log.test.js'
@@ -49,18 +49,17 @@ t.test('each file runs in exactly one process', async t => {
   t.strictSame(sharedClusterTests, [])
 })
 
-t.test('the name of a file says which commands run it', async t => {
-  t.strictSame(tiersOf('store/log.test.js'), ['quick'])
-  t.strictSame(tiersOf('e2e/kill.slow.long.test.js'), ['slow', 'long'])
-  const misnamed = findTestFiles().filter(file => !/^(quick|slow|long)(,long)?(,root)?$/.test(tiersOf(file).join()))
+t.test('the name of a file has at most one suffix', async t => {
+  const misnamed = findTestFiles().filter(file => !/^[^.]+(\.slow|\.long)?\.test\.js$/.test(file))
   t.strictSame(misnamed, [])
 })
 
-t.test('no command misses a file that has tests for it', async t => {
-  for (const tier of ['long', 'root'] as const) {
-    const missed = findTestFiles().filter(file => imports(file, `support/${tier}.js`) && !isInTier(file, tier))
-    t.strictSame(missed, [], `add .${tier} to the names of these files`)
-  }
+t.test('a file has long tests or detects root if it imports their helper, also through another file', async t => {
+  t.ok(hasLongTests('unit/store/raft/safety.test.js'))
+  t.ok(hasLongTests('e2e/dns.long.test.js'))
+  t.notOk(hasLongTests('unit/io/sockets/port.test.js'))
+  t.ok(detectsRoot('unit/io/disk/node.slow.test.js'))
+  t.notOk(detectsRoot('unit/store/raft/safety.test.js'))
 })
 
 const foldersIn = (parent: string): string[] =>
@@ -69,7 +68,7 @@ const foldersIn = (parent: string): string[] =>
     .map(({ name }) => `${parent}/${name}`)
 
 t.test('every folder of lib has quick tests', async t => {
-  const quick = findTestFiles().filter(file => isInTier(file, 'quick'))
+  const quick = findTestFiles().filter(file => !isSlow(file) && !hasOnlyLongTests(file))
   const folders = ['lib', 'lib/tools', 'lib/hosts', 'lib/observability'].flatMap(foldersIn)
   t.ok(folders.length > 10)
   for (const folder of folders) t.not(selectFiles(quick, `${folder}/`).length, 0, folder)

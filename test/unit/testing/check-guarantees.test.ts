@@ -1,4 +1,4 @@
-// Tests how long `cluster.check()` lets the cluster react. e2e/settled-and-reset.slow.long.test.ts tests the effect on
+// Tests how long `cluster.check()` lets the cluster react. e2e/settled-and-reset.slow.test.ts tests the effect on
 // a real cluster.
 
 import t from 'tap'

@@ -1,4 +1,4 @@
-// Runs the network cases in the simulator. test/e2e/network-cases.slow.long.test.ts expects the same results on
+// Runs the network cases in the simulator. test/e2e/network-cases.slow.test.ts expects the same results on
 // threads.
 
 import t from 'tap'

@@ -1,5 +1,5 @@
 // Tests the statements about log replication and safety in the extended Raft paper. Each title gives the section and
-// paraphrases the statement. These tests drive a single member; `safety.quick.long.test.ts` and the scenarios test
+// paraphrases the statement. These tests drive a single member; `safety.test.ts` and the scenarios test
 // whole clusters. Elections and membership changes have their own files.
 
 import t from 'tap'

@@ -53,7 +53,7 @@ for (const name of readdirSync(folder).sort()) {
     const { expect } = fixture.header
     const copy = decodeOrThrow(linesOf(fixture))
     t.strictSame(copy.history, fixture.history, 'the history round-trips through its encoding')
-    // Reaching the search limit takes half a minute. `check-command.slow.long.test.ts` covers that case when it checks
+    // Reaching the search limit takes half a minute. `check-command.slow.test.ts` covers that case when it checks
     // the exit code.
     if (expect?.verdict === 'unknown') return
     const { verdict, violations, unknown } = checkHistory(fixture)
