@@ -31,8 +31,6 @@ async function checkCrash(t, cluster, beforeMs) {
   t.ok(afterMs >= beforeMs, `the clock resumed ${afterMs - beforeMs} ms after the last write`)
 }
 
-t.setTimeout(300_000)
-
 t.test('the clock does not go back after a crash during an advance', async t => {
   const cluster = await up(t, {})
   await cluster.kubectlOk('create', 'cronjob', 'tick', '--image=busybox', '--schedule=* * * * *', '--', 'true')

@@ -82,7 +82,6 @@ async function waitForLog({ user }: Program, log: () => string, pattern: RegExp)
 }
 const waitForLeaseStatus = (program: Program) => waitForLog(program, () => program.log, /lease (\d+)/)
 
-t.setTimeout(600_000)
 const cluster = await startCluster({ nodes: 0, threads: 'one' })
 t.teardown(() => cluster.stop())
 const { client } = cluster

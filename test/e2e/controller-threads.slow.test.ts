@@ -25,7 +25,6 @@ const web = (replicas: number): KubernetesObject => ({
   }
 })
 
-t.setTimeout(4 * timeoutMs)
 for (const threads of ['each', 'one'] as const) {
   await t.test(
     `controllers run in their own threads with threads: '${threads}'`,

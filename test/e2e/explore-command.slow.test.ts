@@ -13,7 +13,6 @@ import { testdir } from '../support/testdir.js'
 import { command } from './cli-cluster-harness.js'
 
 const skip = skipUnlessLong
-t.setTimeout(900_000)
 
 const { NODE_OPTIONS: _, npm_lifecycle_script: __, ...env } = process.env
 const killPlan = 'kill:2-change:patch:configmaps:shop:1'

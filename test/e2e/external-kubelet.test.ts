@@ -20,7 +20,6 @@ import { SpdyCommandSession } from '../../lib/io/http/node/streams/spdy-command-
 import { startCluster } from '../../lib/testing/index.js'
 import { until } from './cli-cluster-harness.js'
 
-t.setTimeout(240_000)
 const cluster = await startCluster({ nodes: 0 })
 t.teardown(() => cluster.stop())
 const { client, chaos } = cluster

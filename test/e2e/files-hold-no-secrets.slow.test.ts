@@ -153,8 +153,6 @@ async function execWhile(saving: Promise<void>, dataDir: string): Promise<void> 
   await saved
 }
 
-t.setTimeout(600_000)
-
 t.test('no file that a command writes has the value of a Secret', { timeout: 600_000 }, async t => {
   const project = testdir(t, { in: { node_modules: {} }, out: {} })
   const inProject = (name: string) => join(project, name)

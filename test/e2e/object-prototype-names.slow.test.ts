@@ -5,8 +5,6 @@ import t from 'tap'
 import { Client, type KubernetesObject } from '../../lib/index.js'
 import { TestCluster, until } from './cli-cluster-harness.js'
 
-t.setTimeout(0)
-
 const name: string = 'constructor'
 const cluster = await TestCluster.up({ args: ['--nodes', '1', '--stores', '1'] })
 const client = new Client(cluster.kubeconfig)

@@ -21,8 +21,6 @@ import { command } from './cli-cluster-harness.js'
 
 useTools(t)
 
-t.setTimeout(600_000)
-
 const env = [
   ...[fromField('POD_NAME', 'metadata.name'), fromField('POD_UID', 'metadata.uid'), fromField('NODE', 'spec.nodeName')],
   ...[

@@ -10,8 +10,6 @@ import { certifyHosts } from '../../lib/testing/run/webhook-services.js'
 import { testdir } from '../support/testdir.js'
 import { binding, crd, deployment, object, role, site } from '../unit/testing/operator-project-fixture.js'
 
-t.setTimeout(300_000)
-
 const skip = !canMount() && 'this machine allows no mount namespace'
 const cluster = await startCluster({ nodes: 1, threads: 'one' })
 t.teardown(() => cluster.stop())

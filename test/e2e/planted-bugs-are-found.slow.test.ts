@@ -23,7 +23,6 @@ import { skipUnlessLong } from '../support/long.js'
 /** These operators retry within one second, and client-go relists within four seconds. */
 const patienceMs = 8_000
 
-t.setTimeout(0)
 const titleOf = ({ language, name }: PlantedOperator): string => `${language}: ${name}`
 const matching = plantedOperators.filter(operator => titleOf(operator).includes(process.env.ONLY ?? ''))
 if (matching.length === 0) t.fail(`no operator matches ONLY=${process.env.ONLY}`)

@@ -6,8 +6,6 @@ import t from 'tap'
 import { testdir } from '../support/testdir.js'
 import { deployment, object, role } from '../unit/testing/operator-project-fixture.js'
 
-t.setTimeout(120_000)
-
 // kabuki reads PATH when it is loaded.
 const tools = testdir(t, { unshare: '#!/bin/sh\nexit 1\n' })
 chmodSync(join(tools, 'unshare'), 0o755)

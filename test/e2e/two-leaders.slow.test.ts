@@ -5,8 +5,6 @@ import { runInSimulator } from '../../lib/hosts/simulator/node/run-chaos-experim
 import { readExperiment } from '../../lib/tools/chaos/experiment/index.js'
 import { TestCluster, until } from './cli-cluster-harness.js'
 
-t.setTimeout(300_000)
-
 for (const role of ['controller-manager', 'scheduler'])
   t.test(`in the simulator, a ${role} leads while it acts, and ${role}:leader is the successor`, async t => {
     const leaders = count => `{ parts: ${role}, where: { leads: true }, count: ${count} }`

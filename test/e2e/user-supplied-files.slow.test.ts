@@ -10,8 +10,6 @@ import t from 'tap'
 import { testdir } from '../support/testdir.js'
 import { TestCluster, until } from './cli-cluster-harness.js'
 
-t.setTimeout(0)
-
 const pod = (name: string): string => `apiVersion: v1
 kind: Pod
 metadata: {name: ${name}}

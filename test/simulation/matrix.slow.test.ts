@@ -15,8 +15,6 @@ const open = sheetColumns.filter(({ name }) => !sealedColumns.includes(name))
 const results = new Map()
 const judged: Cell[] = []
 
-t.setTimeout(1_200_000)
-
 // The column without a fault comes first, because the others are compared with it.
 for (const column of open.filter(isRecorded))
   t.test(`workloads behave as on upstream: ${column.id}`, async t => {

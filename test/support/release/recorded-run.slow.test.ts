@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
+import { afterFile } from '../after-file.js'
 import { formatMisses } from '../misses.js'
 import { testdir } from '../testdir.js'
 import { runRecorded } from './recorded-run.js'
@@ -14,7 +15,7 @@ import { currentRevision, hasSourceChanged, resultsFile } from './revision.js'
 
 const runner = fileURLToPath(new URL('../runner/main.js', import.meta.url))
 const scripts = mkdtempSync(join(tmpdir(), 'kabuki-jobs-'))
-t.teardown(() => rmSync(scripts, { recursive: true }))
+afterFile(() => rmSync(scripts, { recursive: true }))
 
 function job(name: string, script: string, more = {}) {
   const file = join(scripts, `${name}.cjs`)

@@ -1,14 +1,12 @@
 // Tests the verdicts of the test runner and of the `tap` command on small files.
 
 import { spawnSync } from 'node:child_process'
-import { dirname, join, relative } from 'node:path'
+import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { skipUnlessUnixShell } from '../prerequisites.js'
+import { skipUnlessLinux } from '../prerequisites.js'
 import { testdir } from '../testdir.js'
 import { testRoot } from './test-files.js'
-
-t.setTimeout(600_000)
 
 const runner = fileURLToPath(new URL('main.js', import.meta.url))
 const env = { ...process.env, CI: '', INIT_CWD: process.cwd() }
@@ -25,7 +23,7 @@ t.test('a file passes only if it ends normally, and no assertion fails or is ski
       1,
       /^FAIL .*What failed:\n\n.*fails\.mjs > a > b\n.*-2\n.* 1 failed/s
     ],
-    ['exits', "t.pass('a'); process.kill(process.pid, 'SIGKILL')", 1, /exits\.mjs ended early/],
+    ['exits', "t.pass('a'); process.kill(process.pid, 'SIGKILL')", 1, /exits\.mjs > its process ended early/],
     ['skips', "t.test('a', { skip: true }, async () => {})", 1, /skipped without a reason/],
     [
       'lacks',
@@ -48,25 +46,46 @@ t.test('a file passes only if it ends normally, and no assertion fails or is ski
   t.equal(run([join(folder, 'lacks.mjs')], { CI: 'true', KABUKI_MAY_SKIP: 'wine' }).status, 0, 'CI can allow the skip')
 })
 
-t.test('the files of a suite are reported one by one', async t => {
-  const { status, stdout } = run(['test/unit/kubernetes/topology'])
-  t.equal(status, 0)
-  t.match(stdout, /^(ok +\d+\.\d s {2}test\/unit\/kubernetes\/topology\/.*\.test\.ts\n){2,}\nAssertions: [1-9]/)
+/** Runs the files of a folder in one process. */
+function runSuite(folder: string, names: string[], variables = {}) {
+  const files = names.map(name => relative(fileURLToPath(testRoot), join(folder, name)).replaceAll('\\', '/'))
+  const script = `import { Report } from '${import.meta.resolve('./report.js')}'
+    import { runSuites } from '${import.meta.resolve('./run-suites.js')}'
+    const report = new Report()
+    await runSuites([{ files: ${JSON.stringify(files)} }], report)
+    process.exitCode = report.finish() ? 0 : 1`
+  return spawnSync(process.execPath, ['--input-type=module', '-e', script], {
+    encoding: 'utf8',
+    env: { ...env, ...variables }
+  })
+}
+
+t.test('each file of a suite gets its own verdict, and cleans up before the next one starts', async t => {
+  const afterFile = `import { afterFile } from '${import.meta.resolve('../after-file.js')}'\n`
+  const files = {
+    'a.mjs': withTap(`${afterFile}globalThis.left = 1; afterFile(() => delete globalThis.left)
+      t.test('uses', async t => t.equal(globalThis.left, 1))`),
+    'b.mjs': withTap("t.test('fails', async t => t.fail('here'))"),
+    'c.mjs': withTap("throw new Error('broken')"),
+    'd.mjs': withTap(`${afterFile}afterFile(() => { throw new Error('stuck') })`),
+    'e.mjs': withTap('t.equal(globalThis.left, undefined)')
+  }
+  const { status, stdout } = runSuite(testdir(t, files), Object.keys(files))
+  t.equal(status, 1)
+  const verdicts = stdout.matchAll(/^(ok|FAIL) .*\/(\w)\.mjs$/gm).map(([, verdict, name]) => `${name} ${verdict}`)
+  t.strictSame([...verdicts], ['a ok', 'b FAIL', 'c FAIL', 'd FAIL', 'e ok'])
+  t.match(stdout, /b\.mjs > fails > here\n.*c\.mjs > broken.*d\.mjs > .*stuck/s)
 })
 
-t.test("a file's timeout does not apply to the later files of its suite", async t => {
-  const folder = testdir(t, {
-    'limited.mjs': withTap("t.setTimeout(2000); t.test('a', async t => t.pass('b'))"),
-    'later.mjs': withTap("t.test('a', () => new Promise(resolve => setTimeout(resolve, 2500)))")
-  })
-  const files = ['limited.mjs', 'later.mjs'].map(name =>
-    relative(fileURLToPath(testRoot), join(folder, name)).replaceAll('\\', '/')
-  )
-  const { status, stdout } = spawnSync(process.execPath, [join(dirname(runner), 'suite.js')], {
-    encoding: 'utf8',
-    env: { ...env, TEST_FILES: JSON.stringify(files) }
-  })
-  t.equal(status, 0, 'the suite passes', { stdout })
+t.test("a file's CPU time includes its child processes", { skip: skipUnlessLinux }, async t => {
+  const spin = 'while (process.cpuUsage().user < 1e6);'
+  const files = {
+    'spins.mjs': withTap(`import { spawnSync } from 'node:child_process'
+      t.equal(spawnSync(process.execPath, ['-e', '${spin}']).status, 0)`),
+    'last.mjs': withTap("t.pass('a')")
+  }
+  const { stdout } = runSuite(testdir(t, files), Object.keys(files))
+  t.match(stdout, /^ok .* [1-9]\d*\.\d s CPU .*spins\.mjs$/m)
 })
 
 t.test('the time limit applies to each file of a suite, and not to their sum', async t => {
@@ -74,16 +93,7 @@ t.test('the time limit applies to each file of a suite, and not to their sum', a
   const names = Array.from({ length: 24 }, (_, index) => `${index}.mjs`)
   const waits = withTap("t.test('a', () => new Promise(resolve => setTimeout(resolve, 2000)))")
   const folder = testdir(t, Object.fromEntries(names.map(name => [name, waits])))
-  const files = names.map(name => relative(fileURLToPath(testRoot), join(folder, name)).replaceAll('\\', '/'))
-  const script = `import { Report } from '${import.meta.resolve('./report.js')}'
-    import { runSuites } from '${import.meta.resolve('./run-suites.js')}'
-    const report = new Report()
-    await runSuites([{ files: ${JSON.stringify(files)} }], report)
-    process.exitCode = report.finish() ? 0 : 1`
-  const { status, stdout } = spawnSync(process.execPath, ['--input-type=module', '-e', script], {
-    encoding: 'utf8',
-    env: { ...env, TAP_TIMEOUT: '15' }
-  })
+  const { status, stdout } = runSuite(folder, names, { TAP_TIMEOUT: '15' })
   t.equal(status, 0, 'the suite passes', { stdout })
 })
 
@@ -92,6 +102,7 @@ t.test('a command that would run no test fails, and says what to do', async t =>
     [['kubernetes/topology', 'store/none'], /No test file matches "store\/none"/],
     [['e2e/package-install'], /npm run test:long -- e2e\/package-install/],
     [['--root', 'kubernetes/topology'], /None of these files/],
+    [['--shard', '5/4'], /--shard takes/],
     [['--watch'], /Unknown option '--watch'.*npm test -- PATH/s]
   ]
   for (const [args, expected] of rows) {
@@ -101,14 +112,13 @@ t.test('a command that would run no test fails, and says what to do', async t =>
   }
 })
 
-t.test('the tap command runs a file, and fails if the file fails', { skip: skipUnlessUnixShell }, async t => {
-  const folder = testdir(t, { 'passes.mjs': withTap("t.pass('a')"), 'fails.mjs': withTap("t.fail('a')") })
-  // Other tests are running from the build, so this npm builds nothing.
-  const variables = { npm_config_script_shell: 'true' }
-  const tap = (file: string) =>
-    spawnSync(process.execPath, ['node_modules/tap/dist/esm/run.mjs', join(folder, file)], {
-      env: { ...env, ...variables }
-    })
-  t.equal(tap('passes.mjs').status, 0)
-  t.equal(tap('fails.mjs').status, 1)
+t.test('the tap command runs a source file with its own options, and fails if a file fails', async t => {
+  const folder = testdir(t, { 'fails.mjs': withTap("t.fail('a')") })
+  const tap = (...args: string[]) =>
+    spawnSync(process.execPath, ['node_modules/tap/dist/esm/run.mjs', ...args], { encoding: 'utf8', env })
+  const { status, stdout } = tap('--grep=/one suffix/', 'test/support/runner/select.test.ts')
+  t.equal(status, 0)
+  t.match(stdout, /^ +ok \d+ - the name of a file has at most one suffix # time/m)
+  t.match(stdout, /^ +ok \d+ - each file runs in exactly one process # SKIP filter/m)
+  t.match(tap(join(folder, 'fails.mjs')), { status: 1, stdout: /not ok 1 - a/ })
 })

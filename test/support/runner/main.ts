@@ -1,4 +1,4 @@
-// Runs compiled test files. `npm test`, `npm run test:slow`, `npx tap` and the jobs of `npm run test:long` call it.
+// Runs compiled test files. `npm test`, `npm run test:slow` and the jobs of `npm run test:long` call it.
 
 import { existsSync } from 'node:fs'
 import { isAbsolute, relative, resolve } from 'node:path'
@@ -8,7 +8,7 @@ import { missingClient } from '../../../build/kubectl-helm-binaries.js'
 import { isLong } from '../long.js'
 import { Report, sourcePathOf } from './report.js'
 import { runSuites } from './run-suites.js'
-import { selectFiles } from './select.js'
+import { selectFiles, selectShard } from './select.js'
 import { type Suite, suitesOf } from './suites.js'
 import { detectsRoot, findTestFiles, hasOnlyLongTests, isSlow, testRoot, usesClusterHarness } from './test-files.js'
 
@@ -16,7 +16,8 @@ const usage = `Usage:
   npm test                  Runs the quick tests.
   npm run test:slow         Runs the slow tests.
   npm test -- PATH...       Runs all tests of these folders and files.
-  npm test -- --root        Runs the tests that check more as root.`
+  npm test -- --root        Runs the tests that check more as root.
+  npm test -- --shard 1/4   Runs the first of four shares of the files.`
 
 const checkout = fileURLToPath(new URL('../../', testRoot))
 /** npm runs a script in the checkout, and says in INIT_CWD where the user was. */
@@ -30,7 +31,8 @@ function exitWith(message: string): never {
 
 function parseArguments() {
   try {
-    return parseArgs({ options: { slow: { type: 'boolean' }, root: { type: 'boolean' } }, allowPositionals: true })
+    const options = { slow: { type: 'boolean' }, root: { type: 'boolean' }, shard: { type: 'string' } } as const
+    return parseArgs({ options, allowPositionals: true })
   } catch (error) {
     return exitWith(`${error.message.split('. ')[0]}.\n\n${usage}`)
   }
@@ -62,7 +64,7 @@ function chooseFiles(): string[] {
   return positionals.length > 0 ? candidates : candidates.filter(file => !isSlow(file))
 }
 
-const chosen = chooseFiles()
+const chosen = selectShard(chooseFiles(), values.shard ?? '1/1') ?? exitWith('--shard takes a share, such as 1/4.')
 if (chosen.length === 0) exitWith(`None of these files has tests of that kind.\n\n${usage}`)
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(130))
 // The developer's options must not reach the Node processes that tests start.

@@ -1,5 +1,5 @@
-// Prints a line for each test file as it ends, and then a summary. The failures come last, because a truncated log
-// keeps its end.
+// Prints a line with the time and the CPU time of each test file as it ends, and then a summary. The failures come
+// last, because a truncated log keeps its end.
 //
 // Missing prerequisites are listed. In CI they also fail the run, except those that match the regular expression in
 // KABUKI_MAY_SKIP.
@@ -18,24 +18,34 @@ const formatFailure = ({ title, details }: Failure): string =>
 /** Returns the path that selects a file again. */
 export const sourcePathOf = (file: string): string => (isAbsolute(file) ? file : `test/${file.replace(/\.js$/, '.ts')}`)
 
+const formatSeconds = (seconds: number): string => `${seconds.toFixed(1).padStart(6)} s`
+
+interface FileResult {
+  readonly file: string
+  readonly failures: readonly Failure[]
+  readonly seconds: number
+  readonly cpuSeconds: number | undefined
+}
+
 export class Report {
+  #cpuSeconds = 0
   readonly #counts: Counts = { pass: 0, fail: 0, skip: 0 }
   readonly #failures: Failure[] = []
   readonly #missingPrerequisites = new Set<string>()
   readonly #misses: string[] = []
 
-  printFile(file: string, isOk: boolean, timeMs: number): void {
-    console.log(`${isOk ? 'ok  ' : 'FAIL'} ${(timeMs / 1000).toFixed(1).padStart(5)} s  ${sourcePathOf(file)}`)
+  addFile({ file, failures, seconds, cpuSeconds }: FileResult): void {
+    const path = sourcePathOf(file)
+    const cpuTime = cpuSeconds === undefined ? '' : `${formatSeconds(cpuSeconds)} CPU`
+    console.log(`${failures.length === 0 ? 'ok  ' : 'FAIL'}${formatSeconds(seconds)}${cpuTime}  ${path}`)
+    this.#failures.push(...failures.map(({ title, details }) => ({ title: `${path} > ${title}`, details })))
+    this.#cpuSeconds += cpuSeconds ?? 0
   }
 
   addOutput({ counts, missingPrerequisites, misses }: TapOutput): void {
     this.#misses.push(...misses)
     for (const name of ['pass', 'fail', 'skip'] as const) this.#counts[name] += counts?.[name] ?? 0
     for (const reason of missingPrerequisites) this.#missingPrerequisites.add(reason)
-  }
-
-  addFailure(failure: Failure): void {
-    this.#failures.push(failure)
   }
 
   addSkippedFile(reason: string): void {
@@ -56,9 +66,9 @@ export class Report {
     if (failures.length > 0) console.log(`\nWhat failed:\n\n${failures.join('\n\n')}`)
     const { pass, fail, skip } = this.#counts
     const failed = Math.max(fail, failures.length)
-    console.log(
-      `\nAssertions: ${pass} passed, ${failed} failed, ${skip} skipped, in ${Math.round(process.uptime())} s.`
-    )
+    const cpuTime = this.#cpuSeconds > 0 ? ` (${Math.round(this.#cpuSeconds)} s CPU)` : ''
+    const time = `${Math.round(process.uptime())} s${cpuTime}`
+    console.log(`\nAssertions: ${pass} passed, ${failed} failed, ${skip} skipped, in ${time}.`)
     return failed === 0
   }
 }

@@ -8,8 +8,9 @@ import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { launchOptions, sustainedLoadOptions } from '../../../lib/runtime/threads/process-launch-tuning.js'
+import { cpuSecondsOf } from './cpu-time.js'
 import { type Report, sourcePathOf } from './report.js'
-import type { Suite } from './suites.js'
+import { endTitleOf, type Suite } from './suites.js'
 import { TapOutput } from './tap-output.js'
 import { testRoot } from './test-files.js'
 
@@ -54,39 +55,47 @@ function start({ files, isSingleThreaded }: Suite): ChildProcess {
 }
 
 async function runSuite(suite: Suite, report: Report): Promise<void> {
-  const startedMs = performance.now()
-  const isShared = suite.files.length > 1
-  const unfinished = new Set(suite.files)
+  const unfinished = [...suite.files]
   const output = new TapOutput()
   const child = start(suite)
   running.add(child)
   const deadline = timeoutS === 0 ? undefined : setTimeout(() => child.kill('SIGKILL'), (timeoutS + killDelayS) * 1000)
+  let began = { timeMs: performance.now(), cpuSeconds: 0 }
+  let cpuSeconds: number | undefined
+
+  const endFile = (): void => {
+    report.addFile({
+      file: unfinished.shift(),
+      failures: output.failures.splice(0),
+      seconds: (performance.now() - began.timeMs) / 1000,
+      cpuSeconds: cpuSeconds && cpuSeconds - began.cpuSeconds
+    })
+    began = { timeMs: performance.now(), cpuSeconds }
+    deadline?.refresh()
+  }
+
   const lines = createInterface({ input: child.stdout })
   const closed = once(lines, 'close')
   lines.on('line', line => {
-    const result = output.read(line)
-    if (!isShared || result === undefined || !unfinished.delete(result.name)) return
-    report.printFile(result.name, result.isOk, result.timeMs)
-    deadline?.refresh()
+    const title = output.read(line)
+    if (title === undefined && output.counts === undefined) return
+    cpuSeconds = cpuSecondsOf(child.pid) ?? cpuSeconds
+    // The last file ends with its process, which can still fail.
+    if (unfinished.length > 1 && title === endTitleOf(unfinished[0])) endFile()
   })
   const [code, signal] = await once(child, 'exit')
   running.delete(child)
-  clearTimeout(deadline)
   await Promise.race([closed, sleep(outputDelayMs, undefined, { ref: false })])
   child.stdout.destroy()
 
-  const [current, ...notStarted] = unfinished
-  const failures = output.failures.map(({ title, details }) => ({
-    title: isShared ? title : `${current} > ${title}`,
-    details
-  }))
+  const notStarted = unfinished.slice(1)
   const isFinished = output.counts !== undefined && notStarted.length === 0
-  if (!isFinished || (code !== 0 && failures.length === 0)) {
-    const place = sourcePathOf(current ?? suite.files.at(-1))
+  const isExitExplained = code === 0 || output.hasFailed
+  if (!isFinished || !isExitExplained) {
     const details = notStarted.map(file => `  It did not start ${sourcePathOf(file)}.`)
-    failures.push({ title: `The process of ${place} ended early, with ${signal ?? `exit code ${code}`}.`, details })
+    output.failures.push({ title: `its process ended early, with ${signal ?? `exit code ${code}`}`, details })
   }
-  if (current !== undefined) report.printFile(current, failures.length === 0, performance.now() - startedMs)
+  endFile()
+  clearTimeout(deadline)
   report.addOutput(output)
-  for (const failure of failures) report.addFailure(failure)
 }

@@ -1,10 +1,10 @@
 // Tests which files a path selects, and which command and process runs each file.
 
-import { readdirSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
-import { selectFiles } from './select.js'
+import { selectFiles, selectShard } from './select.js'
 import { suitesOf } from './suites.js'
-import { detectsRoot, findTestFiles, hasLongTests, hasOnlyLongTests, isSlow } from './test-files.js'
+import { detectsRoot, findTestFiles, hasLongTests, hasOnlyLongTests, isSlow, testRoot } from './test-files.js'
 
 t.test('a path selects a folder, a file, or the files that start with it', async t => {
   const log = 'unit/store/raft/log.test.js'
@@ -47,6 +47,19 @@ t.test('each file runs in exactly one process', async t => {
     ({ files }) => files.length > 1 && files.some(file => file.startsWith('e2e/'))
   )
   t.strictSame(sharedClusterTests, [])
+})
+
+t.test('each file runs in exactly one shard', async t => {
+  const files = findTestFiles()
+  t.strictSame(['1/3', '2/3', '3/3'].flatMap(shard => selectShard(files, shard)).sort(), files)
+  for (const shard of ['0/3', '4/3', '3', '1/0', '']) t.equal(selectShard(files, shard), undefined, shard)
+})
+
+t.test("a file that shares its process sets nothing on tap's root, because that would outlast the file", async t => {
+  const sharing = suitesOf(findTestFiles()).flatMap(({ files }) => (files.length > 1 ? files : []))
+  const changesRoot = (file: string) =>
+    /^t\.(teardown|after|before|jobs|plan|end)/m.test(readFileSync(new URL(file, testRoot), 'utf8'))
+  t.strictSame(sharing.filter(changesRoot), [], 'use afterFile from test/support/after-file.ts')
 })
 
 t.test('the name of a file has at most one suffix', async t => {

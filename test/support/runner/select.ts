@@ -1,4 +1,4 @@
-// Finds the test files that a path on the command line names.
+// Finds the test files that the command line names.
 
 import { posix } from 'node:path'
 
@@ -15,4 +15,11 @@ export function selectFiles(files: readonly string[], path: string): string[] {
     files.filter(file => file.startsWith(prefix) || file.slice(file.indexOf('/') + 1).startsWith(prefix))
   const exact = [...startingWith(`${name}.`), ...startingWith(`${name}/`)]
   return exact.length > 0 ? exact : startingWith(name)
+}
+
+/** Deals the files out in turn, so that each shard gets some of every folder. An invalid shard gives undefined. */
+export function selectShard(files: readonly string[], shard: string): string[] | undefined {
+  const [number, count] = /^(\d+)\/(\d+)$/.exec(shard)?.slice(1).map(Number) ?? []
+  if (!(number >= 1 && number <= count)) return undefined
+  return files.filter((_, index) => index % count === number - 1)
 }

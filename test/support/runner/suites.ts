@@ -7,6 +7,9 @@ export interface Suite {
   readonly isSingleThreaded: boolean
 }
 
+/** In a shared process, a test with this title follows those of the file. */
+export const endTitleOf = (file: string): string => `${file} cleans up`
+
 interface Row {
   readonly folders: RegExp
   readonly isSingleThreaded?: true
@@ -19,6 +22,7 @@ interface Row {
  * longest come first.
  */
 const rows: readonly Row[] = [
+  { folders: /^simulation\/(matrix|probes)/, isIsolated: true, isSingleThreaded: true },
   { folders: /^e2e\/(chaos-findings|lose-a-leader|request-history)/, isIsolated: true },
   { folders: /^kubernetes\/apiserver\// },
   { folders: /^(simulation|faults)\//, isSingleThreaded: true },

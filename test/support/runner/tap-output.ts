@@ -15,18 +15,13 @@ export interface Failure {
   readonly details: string[]
 }
 
-export interface TopLevelResult {
-  readonly name: string
-  readonly isOk: boolean
-  readonly timeMs: number
-}
-
 /** A test that is skipped for another reason lacks a prerequisite. */
 const expectedSkip = /^only in test:long$|^not chosen$|^this host cannot |lacks the capability /
 
 export class TapOutput {
   /** tap prints the counts last, so they are missing if the process ended early. */
   counts: Counts | undefined
+  hasFailed = false
   readonly failures: Failure[] = []
   readonly missingPrerequisites = new Set<string>()
   readonly misses: string[] = []
@@ -35,11 +30,11 @@ export class TapOutput {
   /** The failure whose details are being read. */
   #current: Failure | undefined
 
-  /** Returns a result if the line ends a test at the top level. */
-  read(line: string): TopLevelResult | undefined {
+  /** Returns a title if the line ends a test at the top level. */
+  read(line: string): string | undefined {
     const depth = (line.length - line.trimStart().length) >> 2
     const subtest = /^ *# Subtest: (.*)$/.exec(line)
-    const result = /^ *(not )?ok \d+ ?-? ?(.*?)(?: ?# SKIP ?(.*)| # time=([\d.]+)(m?s))?$/.exec(line)
+    const result = /^ *(not )?ok \d+ ?-? ?(.*?)(?: ?# SKIP ?(.*)| # time=.*)?$/.exec(line)
     if (line.startsWith('# { total: ')) this.counts = parseCounts(line)
     else if (subtest !== null) this.#enter(depth, subtest[1])
     else if (result !== null) return this.#readResult(depth, result)
@@ -53,7 +48,7 @@ export class TapOutput {
     this.#names[depth] = name
   }
 
-  #readResult(depth: number, [, not, name, skipReason, time = '0', unit]: RegExpExecArray): TopLevelResult | undefined {
+  #readResult(depth: number, [, not, name, skipReason]: RegExpExecArray): string | undefined {
     this.#current = undefined
     const title = [...this.#names.slice(0, depth), name].join(' > ')
     // tap still evaluates a skipped assertion, so its line can start with `not ok`.
@@ -65,11 +60,11 @@ export class TapOutput {
         details: ['This test is skipped without a reason. Take one from test/support/prerequisites.ts.']
       })
     else if (skipReason !== undefined && !expectedSkip.test(skipReason)) this.missingPrerequisites.add(skipReason)
-    if (depth > 0) return undefined
-    return { name, isOk, timeMs: Number(time) * (unit === 's' ? 1000 : 1) }
+    return depth === 0 ? name : undefined
   }
 
   #addFailure(title: string): void {
+    this.hasFailed = true
     // A parent fails with its subtest, and adds no information.
     if (this.failures.some(inner => inner.title.startsWith(`${title} > `))) return
     this.#current = { title, details: [] }

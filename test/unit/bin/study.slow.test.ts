@@ -54,8 +54,6 @@ const kabuki = (...args) => spawnSync(process.execPath, [command, ...args], { cw
 const measuresOf = (...args) =>
   JSON.parse(kabuki('study', '-o', 'json', ...args).stdout).variants.map(({ measures }) => measures['new leader'])
 
-t.setTimeout(600_000)
-
 t.test('the result depends on the seeds alone, and the playground opens its slowest run', async t => {
   const [short, long] = measuresOf('elections.yaml', '--seeds', '4', '--jobs', '2', '--html', 'page.html')
   t.ok(short.maxMs < long.minMs)

@@ -37,9 +37,15 @@ function floodBriefly(fields, afterMs = 200) {
 
 host.start()
 for (const name of ['a', 'b']) call('POST', configMaps, { metadata: { name, labels: { app: 'web' } }, data: { name } })
-t.afterEach(() => void inject({ action: 'heal', all: true }))
 
-t.test('options that would have no effect are rejected', async t => {
+function testAndHeal(title, body) {
+  t.test(title, t => {
+    t.teardown(() => void inject({ action: 'heal', all: true }))
+    return body(t)
+  })
+}
+
+testAndHeal('options that would have no effect are rejected', async t => {
   for (const [fields, message] of [
     [{ request: 'list' }, /expected VERB RESOURCE/],
     [{ request: 'delete pods' }, /expected one of get, list/],
@@ -61,7 +67,7 @@ t.test('options that would have no effect are rejected', async t => {
     t.throws(() => readFault(flood({ request: 'list pods', rate: 1, ...fields })), message)
 })
 
-t.test('a flood that cannot work is rejected, and is not active afterwards', async t => {
+testAndHeal('a flood that cannot work is rejected, and is not active afterwards', async t => {
   for (const [fields, message] of [
     [{ request: 'get configmaps/missing' }, /there is no configmaps\/missing in the namespace default/],
     [{ request: 'patch pods' }, /there are no pods/],
@@ -73,7 +79,7 @@ t.test('a flood that cannot work is rejected, and is not active afterwards', asy
   t.strictSame(host.cluster.activeFaults, [])
 })
 
-t.test('requests leave at the rate while none is answered, and count as timed out after the end', async t => {
+testAndHeal('requests leave at the rate while none is answered, and count as timed out after the end', async t => {
   inject({ action: 'api', user: 'ann', hold: 'before' })
   const id = inject(flood({ request: 'list pods', rate: 50, user: 'ann', timeout: '2s', for: '1s' }))
   pass(1_500)
@@ -84,7 +90,7 @@ t.test('requests leave at the rate while none is answered, and count as timed ou
   t.hasStrict(resultsOf(id), { sent, open: 0, succeeded: 0, timedOut: sent, latencyMs: { p50: 2_000, p99: 2_000 } })
 })
 
-t.test('flow control can reject a flood, and only a client with back-off honours Retry-After', async t => {
+testAndHeal('flow control can reject a flood, and only a client with back-off honours Retry-After', async t => {
   const flowControl = '/apis/flowcontrol.apiserver.k8s.io/v1'
   const limited = { nominalConcurrencyShares: 1, borrowingLimitPercent: 0, limitResponse: { type: 'Reject' } }
   call('POST', `${flowControl}/prioritylevelconfigurations`, {
@@ -107,7 +113,7 @@ t.test('flow control can reject a flood, and only a client with back-off honours
   t.hasStrict(patient, { rejected: patient.sent, retries: 0 })
 })
 
-t.test('each write changes its object, and nothing but the annotation', async t => {
+testAndHeal('each write changes its object, and nothing but the annotation', async t => {
   for (const verb of ['patch', 'update']) {
     const { resourceVersion } = call('GET', configMaps).value.metadata
     let changes = 0
@@ -120,7 +126,7 @@ t.test('each write changes its object, and nothing but the annotation', async t 
     t.strictSame([data, Object.keys(metadata.annotations)], [{ name: metadata.name }, ['kabuki.dev/flood']])
 })
 
-t.test("an update does not undo another client's change", async t => {
+testAndHeal("an update does not undo another client's change", async t => {
   const id = inject(flood({ request: 'update configmaps/a', rate: 10 }))
   pass(350)
   const contentType = 'application/merge-patch+json'
@@ -131,7 +137,7 @@ t.test("an update does not undo another client's change", async t => {
   t.ok(resultsOf(id).succeeded >= 8)
 })
 
-t.test('created objects have the size and a label', async t => {
+testAndHeal('created objects have the size and a label', async t => {
   const { succeeded } = floodBriefly({ request: 'create configmaps', rate: 3, sizeBytes: 2_000 })
   const { items } = call('GET', `${configMaps}?labelSelector=kabuki.dev/flood`).value
   t.ok(succeeded >= 3)
@@ -141,7 +147,7 @@ t.test('created objects have the size and a label', async t => {
   )
 })
 
-t.test('watches stay open for the timeout, or in a fixed number, until the flood ends', async t => {
+testAndHeal('watches stay open for the timeout, or in a fixed number, until the flood ends', async t => {
   const openWatches = () => askServer('watches').watches.filter(({ from }) => from.includes('flood')).length
   const fixed = inject(flood({ request: 'watch pods', watchers: 10, fromNodes: true }))
   const atRate = inject(flood({ request: 'watch pods', rate: 5, timeout: '1s' }))
@@ -156,7 +162,7 @@ t.test('watches stay open for the timeout, or in a fixed number, until the flood
   t.equal(openWatches(), 0)
 })
 
-t.test("a node's client stops while its node is down, and gets no response while it is cut off", async t => {
+testAndHeal("a node's client stops while its node is down, and gets no response while it is cut off", async t => {
   const id = inject(flood({ request: 'get nodes', rate: 10, fromNodes: true, timeout: '500ms' }))
   const growth = name => {
     pass(1_000)
@@ -173,7 +179,7 @@ t.test("a node's client stops while its node is down, and gets no response while
   t.equal(growth('timedOut'), 10)
 })
 
-t.test('requests beyond the limit of open ones are counted as skipped', async t => {
+testAndHeal('requests beyond the limit of open ones are counted as skipped', async t => {
   inject({ action: 'kill', targets: ['apiserver'], for: '1500ms' })
   const id = inject(flood({ request: 'list pods', rate: 10_000, retries: 1, backoff: '1m', for: '1100ms' }))
   pass(1_200)
@@ -184,7 +190,7 @@ t.test('requests beyond the limit of open ones are counted as skipped', async t 
   t.hasStrict(resultsOf(id), { open: 0, failed: 10_000, lastError: 'connection refused' })
 })
 
-t.test("only a flood can use a flood's permissions", async t => {
+testAndHeal("only a flood can use a flood's permissions", async t => {
   const request = { method: 'GET', path: configMaps, floodUser: 'ann' }
   t.equal(askServer('request', request).status, 401)
   const { name: user, groups } = userOfFlood('system:serviceaccount:default:flood')
@@ -204,7 +210,7 @@ function runExperiment(steps, omittedCount = 0) {
   return run.report
 }
 
-t.test('an experiment reports and counts each flood, and `why` ends at the flood', async t => {
+testAndHeal('an experiment reports and counts each flood, and `why` ends at the flood', async t => {
   const report = runExperiment([
     { fault: flood({ id: 'writes', request: 'patch configmaps/a', rate: 1, for: '3s' }) },
     { fault: { action: 'api', user: 'ann', hold: 'before' } },
@@ -225,13 +231,13 @@ t.test('an experiment reports and counts each flood, and `why` ends at the flood
   )
 })
 
-t.test('an experiment has no verdict if the server finds fault with every request of a flood', async t => {
+testAndHeal('an experiment has no verdict if the server finds fault with every request of a flood', async t => {
   const report = runExperiment([{ fault: flood({ request: 'create pods', rate: 5, namespace: 'no' }) }, { wait: '1s' }])
   t.equal(report.result, 'error')
   t.match(report.errors[0], /no request of this flood succeeded: 404 namespaces "no" not found/)
 })
 
-t.test('a flood that a comparison leaves out has sent nothing', async t => {
+testAndHeal('a flood that a comparison leaves out has sent nothing', async t => {
   const steps = [
     { fault: flood({ id: 'lists', request: 'list pods', rate: 50 }) },
     { wait: '100ms' },
@@ -240,7 +246,7 @@ t.test('a flood that a comparison leaves out has sent nothing', async t => {
   t.match(runExperiment(steps, 1).measures, [{ outcome: 'measured', value: 0 }])
 })
 
-t.test('a flood holds a limited size of updates open, and counts the rest as skipped', async t => {
+testAndHeal('a flood holds a limited size of updates open, and counts the rest as skipped', async t => {
   call('POST', configMaps, { metadata: { name: 'large' }, data: { text: 'x'.repeat(900_000) } })
   const id = inject(flood({ request: 'update configmaps/large', rate: 500 }))
   inject({ action: 'pause', targets: ['apiserver'] })

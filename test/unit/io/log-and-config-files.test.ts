@@ -6,12 +6,13 @@ import { gunzipSync } from 'node:zlib'
 import t from 'tap'
 import type { LogRotation } from '../../../lib/io/config-and-log-files/index.js'
 import { createNamedFilesPort } from '../../../lib/io/config-and-log-files/node/port.js'
+import { afterFile } from '../../support/after-file.js'
 import { assertMode } from '../../support/host.js'
 import { testdir } from '../../support/testdir.js'
 import { PortHarness } from './port-harness.js'
 
 const harness = await PortHarness.start('named-files', async () => createNamedFilesPort, {})
-t.teardown(() => harness.kill())
+afterFile(() => harness.kill())
 
 t.test('a log is rotated before it exceeds its size limit', async t => {
   const directory = testdir(t, { 'audit-notes.txt': 'mine' })

@@ -7,6 +7,7 @@ import { loadShell } from '../../../../lib/containers/shell/node/port.js'
 import type { HttpStreamsProtocol, SessionInput } from '../../../../lib/io/http/index.js'
 import type { DeferredReply, Ref } from '../../../../lib/runtime/actor/index.js'
 import { open } from '../../../../lib/runtime/actor/index.js'
+import { afterFile } from '../../../support/after-file.js'
 import { PortHarness } from '../../io/port-harness.js'
 
 const limitMs = 60_000
@@ -62,7 +63,7 @@ const port = await PortHarness.start('shell', loadShell, {
   }
 })
 const logs: Record<number, string> = {}
-t.teardown(() => port.kill())
+afterFile(() => port.kill())
 port.startActor(clientAddress, {
   name: 'client',
   init: () => undefined,

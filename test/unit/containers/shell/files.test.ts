@@ -4,12 +4,13 @@ import { readdirSync, readFileSync, readlinkSync, symlinkSync, writeFileSync } f
 import { join } from 'node:path'
 import t from 'tap'
 import type { ExecResult } from '../../../../lib/kubernetes/kubelet/index.js'
+import { afterFile } from '../../../support/after-file.js'
 import { skipUnlessSymlinks } from '../../../support/prerequisites.js'
 import { testdir } from '../../../support/testdir.js'
 import { ShellTest, testTimeoutMs } from './harness.js'
 
 const shell = await ShellTest.start()
-t.teardown(() => shell.port.kill())
+afterFile(() => shell.port.kill())
 
 t.test('a container and its exec commands see the mounted volumes', async t => {
   await shell.port.askOrThrow('volume', { name: 'config', files: { 'a.txt': 'one', 'sub/b.txt': 'two' } })

@@ -3,15 +3,16 @@
 import t from 'tap'
 import { FileTree, rootOwner } from '../../../../lib/containers/filesystem/in-memory-filesystem.js'
 import { programs } from '../../../../lib/containers/shell/node/program-table.js'
+import { afterFile } from '../../../support/after-file.js'
 import { skipUnlessLong } from '../../../support/long.js'
 import { ShellTest, testTimeoutMs } from './harness.js'
 
 const warnings: string[] = []
 const recordWarning = ({ name }: Error): void => void warnings.push(name)
 process.on('warning', recordWarning)
-t.teardown(() => void process.off('warning', recordWarning))
+afterFile(() => void process.off('warning', recordWarning))
 const shell = await ShellTest.start()
-t.teardown(() => shell.port.kill())
+afterFile(() => shell.port.kill())
 
 t.test('every shell program that takes options rejects an unknown one', async t => {
   // Like the real programs, these treat every argument as an operand.

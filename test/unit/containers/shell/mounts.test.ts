@@ -1,10 +1,11 @@
 // Tests the mount commands of the simulated shell in privileged and unprivileged containers.
 
 import t from 'tap'
+import { afterFile } from '../../../support/after-file.js'
 import { ShellTest } from './harness.js'
 
 const shell = await ShellTest.start()
-t.teardown(() => shell.port.kill())
+afterFile(() => shell.port.kill())
 const files = { '/proc/1/status': 'CapEff:\t000001ffffffffff\n' }
 
 t.test('mount, umount, findmnt and df work in a privileged container', async t => {

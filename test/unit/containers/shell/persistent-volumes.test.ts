@@ -3,10 +3,11 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
+import { afterFile } from '../../../support/after-file.js'
 import { ShellTest } from './harness.js'
 
 const shell = await ShellTest.start()
-t.teardown(() => shell.port.kill())
+afterFile(() => shell.port.kill())
 const mountsOf = (volume: string) => ({ mounts: [{ path: '/data', volume }] })
 
 t.test('a claim enforces its capacity, and writes beyond it fail', async t => {

@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
+import { afterFile } from '../../../support/after-file.js'
 import { ShellTest, testTimeoutMs } from './harness.js'
 
 type Dialect = 'bash' | 'ash'
@@ -68,7 +69,7 @@ function record(busybox: string): void {
 if (process.env.KABUKI_RECORD === '1') record(process.env.BUSYBOX ?? '/bin/busybox')
 
 const shell = await ShellTest.start()
-t.teardown(() => shell.port.kill())
+afterFile(() => shell.port.kill())
 
 async function runSimulated({ shell: dialect, script }: Snippet): Promise<Result & { readonly stderr: string }> {
   const files = { '/etc/os-release': `ID=${dialect === 'bash' ? 'debian' : 'alpine'}\n` }

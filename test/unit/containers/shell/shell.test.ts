@@ -4,10 +4,11 @@ import * as http from 'node:http'
 import type * as net from 'node:net'
 import t from 'tap'
 import type { ExecResult } from '../../../../lib/kubernetes/kubelet/index.js'
+import { afterFile } from '../../../support/after-file.js'
 import { ShellTest, testTimeoutMs } from './harness.js'
 
 const shell = await ShellTest.start()
-t.teardown(() => shell.port.kill())
+afterFile(() => shell.port.kill())
 
 // The archive that `kubectl cp` sends for a directory with the symlinks `bin/f -> ../f` and `h -> /etc/hosts`.
 const archiveWithSymlinks =

@@ -13,11 +13,12 @@ import {
 import { callControl, controlSocketPath, serveControl } from '../../../../lib/io/control/node/index.js'
 import { connectToLocalSocket, listenOnLocalSocket } from '../../../../lib/runtime/platform/index.js'
 import { Journal, syncedBytes, undoUnsynced } from '../../../../lib/runtime/threads/index.js'
+import { afterFile } from '../../../support/after-file.js'
 import { assertMode } from '../../../support/host.js'
 import { skipUnlessLinux, skipUnlessUnixSockets } from '../../../support/prerequisites.js'
 
 const root = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-test-'))
-t.teardown(() => fs.rmSync(root, { recursive: true, force: true }))
+afterFile(() => fs.rmSync(root, { recursive: true, force: true }))
 let directories = 0
 const newDirectory = (): string => {
   const directory = path.join(root, `d${++directories}`)

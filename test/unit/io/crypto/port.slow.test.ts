@@ -14,6 +14,7 @@ import { makeAuthority } from '../../../../lib/io/crypto/node/x509/index.js'
 import { storePorts } from '../../../../lib/io/simulated/index.js'
 import { type Actor, ask, type Flow, type Outcome, type Ref } from '../../../../lib/runtime/actor/index.js'
 import { World } from '../../../../lib/runtime/sim/index.js'
+import { afterFile } from '../../../support/after-file.js'
 import { isLong } from '../../../support/long.js'
 import { PortHarness } from '../port-harness.js'
 
@@ -45,7 +46,7 @@ function simulated(seed: number): Ask {
 }
 
 const harness = await PortHarness.start('secrets', async () => createCryptoPort, {})
-t.teardown(() => harness.kill())
+afterFile(() => harness.kill())
 const real: Ask = (type, body) => harness.ask(type, body)
 
 for (const [name, askPort] of [

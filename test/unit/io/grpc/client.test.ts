@@ -11,11 +11,12 @@ import { grpcStreamMessagesMax } from '../../../../lib/io/grpc/index.js'
 import { type GrpcClientProtocol, grpcClientPort } from '../../../../lib/io/grpc-client/index.js'
 import { createGrpcClientPort } from '../../../../lib/io/grpc-client/node/port.js'
 import { open, type Ref, type Source } from '../../../../lib/runtime/actor/index.js'
+import { afterFile } from '../../../support/after-file.js'
 import { reservePorts } from '../../../support/reservations.js'
 import { PortHarness } from '../port-harness.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'kabuki-grpc-client-'))
-t.teardown(() => rmSync(directory, { recursive: true, force: true }))
+afterFile(() => rmSync(directory, { recursive: true, force: true }))
 
 const identity = (bytes: Buffer): Buffer => bytes
 const method = (path: string, streams: boolean) => ({

@@ -20,6 +20,7 @@ import {
 } from '../../../../lib/io/grpc/index.js'
 import { parseTimeoutHeader, percentEncode } from '../../../../lib/io/grpc/node/call.js'
 import { createGrpcPort } from '../../../../lib/io/grpc/node/port.js'
+import { afterFile } from '../../../support/after-file.js'
 import { PortHarness } from '../port-harness.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'kabuki-grpc-'))
@@ -142,7 +143,7 @@ async function until(description: string, condition: () => boolean): Promise<voi
   }
 }
 
-t.teardown(() => rmSync(directory, { recursive: true, force: true }))
+afterFile(() => rmSync(directory, { recursive: true, force: true }))
 
 t.test('unary calls carry messages and statuses, and honor deadlines, cancellation and the size limit', async t => {
   const { harness, events, calls, port, options } = await startServer()

@@ -12,11 +12,12 @@ import { ensurePki } from '../../../../lib/hosts/threads/pki/pki.js'
 import { bufferedBytesMax, type HttpRequest } from '../../../../lib/io/http/index.js'
 import type { Exchange } from '../../../../lib/io/http/node/exchange.js'
 import { HttpListener } from '../../../../lib/io/http/node/listener.js'
+import { afterFile } from '../../../support/after-file.js'
 
 const directory = mkdtempSync(join(tmpdir(), 'kabuki-http2-'))
 const pki = await ensurePki({ directory, nowMs: Date.now() })
 const bodyBytesMax = 1 << 20
-t.teardown(() => rmSync(directory, { recursive: true, force: true }))
+afterFile(() => rmSync(directory, { recursive: true, force: true }))
 
 interface Received {
   readonly exchange: Exchange

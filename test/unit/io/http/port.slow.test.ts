@@ -18,6 +18,7 @@ import { IdleGc } from '../../../../lib/io/http/node/idle-gc.js'
 import { BodyQueue } from '../../../../lib/io/http/node/large-body-limiter.js'
 import { createHttpPort } from '../../../../lib/io/http/node/port.js'
 import { type Actor, ask, type Context, type Flow, type Ref } from '../../../../lib/runtime/actor/index.js'
+import { afterFile } from '../../../support/after-file.js'
 import { assertMode } from '../../../support/host.js'
 import { TestHost } from '../../kubernetes/apiserver/fixture-actor-host.js'
 
@@ -216,7 +217,7 @@ function h1(
   })
 }
 
-t.teardown(() => rmSync(directory, { recursive: true, force: true }))
+afterFile(() => rmSync(directory, { recursive: true, force: true }))
 
 t.test(
   'certificates are created once with private permissions, and renewed when they are about to expire or lack a name',

@@ -10,12 +10,13 @@ import { isHostAddress } from '../../../../lib/io/network/host-addresses.js'
 import type { Destination, SocketAddress } from '../../../../lib/io/sockets/index.js'
 import { loadSockets } from '../../../../lib/io/sockets/node/port.js'
 import { endpointAt } from '../../../../lib/kubernetes/network/index.js'
+import { afterFile } from '../../../support/after-file.js'
 import { skipUnlessLoopbackRange } from '../../../support/prerequisites.js'
 import { reserveAddresses } from '../../../support/reservations.js'
 import { PortHarness } from '../port-harness.js'
 
 const claimed = await reserveAddresses()
-t.teardown(() => claimed.release())
+afterFile(() => claimed.release())
 const skip = claimed.loopback === 'one' && (skipUnlessLoopbackRange || 'this system has only 127.0.0.1')
 const net = `127.${claimed.podOctet}.1`
 const [node, pod] = [`${net}.1`, `${net}.5`]
@@ -24,14 +25,14 @@ const get = { scheme: 'http', method: 'GET', path: '/', headers: {}, timeoutMs, 
 
 let endpoints: readonly Destination[] = []
 const port = await PortHarness.start('sockets', loadSockets, { connection: () => ({ endpoints }) })
-t.teardown(() => port.kill())
+afterFile(() => port.kill())
 port.addresses.place({ range: `${net}.0/24`, machine: 'worker-1' })
 // Give 127.0.0.1 an IPv6 alias, as the API server has in a cluster whose primary IP family is IPv6.
 port.addresses.place({ range: 'fd00:10:244::a', twin: '127.0.0.1' })
 
 let connections = 0
 const hostPrograms: http.Server[] = []
-t.teardown(() => {
+afterFile(() => {
   for (const server of hostPrograms) server.close()
 })
 

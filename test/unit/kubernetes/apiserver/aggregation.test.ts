@@ -4,6 +4,7 @@ import t from 'tap'
 import type { FetchRequest } from '../../../../lib/io/sockets/index.js'
 import type { AnyActor } from '../../../../lib/runtime/actor/index.js'
 import { reject } from '../../../../lib/runtime/actor/index.js'
+import { afterFile } from '../../../support/after-file.js'
 import { TestCluster } from './fixture-cluster.js'
 
 const group = 'wardle.example.com'
@@ -58,7 +59,7 @@ const sockets = (): AnyActor =>
     }
   }) as AnyActor
 const cluster = await TestCluster.start({ ports: { sockets } })
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 
 const condition = async () => (await cluster.get(`${services}/${name}`)).body.status.conditions?.[0]
 const waitForReason = (reason: string) => cluster.until(reason, async () => (await condition())?.reason === reason)

@@ -8,6 +8,7 @@ import t, { type Test } from 'tap'
 import { RuleCounter, ruleCounterAddress } from '../../../../lib/faults/index.js'
 import type { ApiRule } from '../../../../lib/kubernetes/apiserver/index.js'
 import { ask } from '../../../../lib/runtime/actor/index.js'
+import { afterFile } from '../../../support/after-file.js'
 import { TestCluster, type TestWatch } from './fixture-cluster.js'
 import { requestOverHttps } from './fixture-send-https-request.js'
 
@@ -18,7 +19,7 @@ await cluster.until('both servers are ready', () =>
 )
 const counter = new RuleCounter({ countsMissed: true })
 cluster.host.start(ruleCounterAddress, counter.actor)
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 
 const path = '/api/v1/namespaces/default/configmaps'
 const admin = 'kubernetes-admin'

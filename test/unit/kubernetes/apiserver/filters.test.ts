@@ -5,6 +5,7 @@ import { filters } from '../../../../lib/kubernetes/apiserver/filters/chain.js'
 import type { Exchange, Filter } from '../../../../lib/kubernetes/apiserver/filters/filter.js'
 import { errors } from '../../../../lib/kubernetes/object/index.js'
 import { type Flow, sleep } from '../../../../lib/runtime/actor/index.js'
+import { afterFile } from '../../../support/after-file.js'
 import { TestCluster } from './fixture-cluster.js'
 import { requestOverHttps } from './fixture-send-https-request.js'
 
@@ -32,7 +33,7 @@ list.push([() => fault, ['http', 'message', 'watch']])
 
 const cluster = await TestCluster.start({ listen: true })
 list.pop() // Other test files may run in this process.
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 const path = '/api/v1/namespaces/default/configmaps'
 
 for (const [by, user, post] of [

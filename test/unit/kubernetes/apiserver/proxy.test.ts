@@ -4,6 +4,7 @@
 import t from 'tap'
 import type { FetchRequest, FetchResponse } from '../../../../lib/io/sockets/index.js'
 import { type AnyActor, reject } from '../../../../lib/runtime/actor/index.js'
+import { afterFile } from '../../../support/after-file.js'
 import { TestCluster } from './fixture-cluster.js'
 
 const encoder = new TextEncoder()
@@ -34,7 +35,7 @@ const sockets = (): AnyActor =>
     on: { fetch: (_ctx: unknown, _state: null, request: FetchRequest) => fetch(request) }
   }) as AnyActor
 const cluster = await TestCluster.start({ listen: true, ports: { sockets } })
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 
 const { caPem, admin } = cluster.pki as NonNullable<typeof cluster.pki>
 const base = '/api/v1/namespaces/default'

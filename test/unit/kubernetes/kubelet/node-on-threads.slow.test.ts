@@ -11,13 +11,14 @@ import { ClusterRuntime } from '../../../../lib/hosts/threads/index.js'
 import type { ApiRef } from '../../../../lib/kubernetes/client/index.js'
 import type { Container, Pod } from '../../../../lib/kubernetes/kinds/index.js'
 import { ask, type Context, type Flow, open, type Ref } from '../../../../lib/runtime/actor/index.js'
+import { afterFile } from '../../../support/after-file.js'
 import { skipUnlessLoopbackRange } from '../../../support/prerequisites.js'
 import { reserveAddresses, reservePorts } from '../../../support/reservations.js'
 import { testdir } from '../../../support/testdir.js'
 import type { TestDriverProtocol } from './actor-catalog.js'
 
 const claimed = await reserveAddresses()
-t.teardown(() => claimed.release())
+afterFile(() => claimed.release())
 const podPrefix = `127.${claimed.podOctet}.7`
 const api = 'control-0/apiserver' as ApiRef
 /** On a busy machine, a start can time out after 30 s and be repeated. */

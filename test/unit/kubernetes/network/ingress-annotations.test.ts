@@ -8,6 +8,7 @@ import {
 } from '../../../../lib/kubernetes/controllers/ingress/ingress-annotations.js'
 import { buildRoutes } from '../../../../lib/kubernetes/controllers/ingress/routes.js'
 import { verifyPassword } from '../../../../lib/kubernetes/network/ingress-router/node/htpasswd.js'
+import { afterFile } from '../../../support/after-file.js'
 import { skipUnlessLoopbackRange } from '../../../support/prerequisites.js'
 import { reserveAddresses } from '../../../support/reservations.js'
 import { PortHarness } from '../../io/port-harness.js'
@@ -23,7 +24,7 @@ t.test('passwords are verified against htpasswd hashes', async t => {
 })
 
 const claimed = await reserveAddresses()
-t.teardown(() => claimed.release())
+afterFile(() => claimed.release())
 const skip = claimed.loopback === 'one' && (skipUnlessLoopbackRange || 'this system has only 127.0.0.1')
 const address = `127.${claimed.podOctet}.255.1`
 

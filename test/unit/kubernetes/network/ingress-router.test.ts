@@ -8,13 +8,14 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import * as tls from 'node:tls'
 import t from 'tap'
 import { ensurePki } from '../../../../lib/hosts/threads/index.js'
+import { afterFile } from '../../../support/after-file.js'
 import { skipUnlessLoopbackRange } from '../../../support/prerequisites.js'
 import { reserveAddresses } from '../../../support/reservations.js'
 import { testdir } from '../../../support/testdir.js'
 import { PortHarness } from '../../io/port-harness.js'
 
 const claimed = await reserveAddresses()
-t.teardown(() => claimed.release())
+afterFile(() => claimed.release())
 const skip = claimed.loopback === 'one' && (skipUnlessLoopbackRange || 'this system has only 127.0.0.1')
 const address = `127.${claimed.podOctet}.255.1`
 
@@ -56,7 +57,7 @@ const harness = await PortHarness.start(
   async () => (await import('../../../../lib/kubernetes/network/ingress-router/node/port.js')).router,
   {}
 )
-t.teardown(() => {
+afterFile(() => {
   harness.kill()
   for (const server of [declining, upgrading]) server.close().closeAllConnections()
 })

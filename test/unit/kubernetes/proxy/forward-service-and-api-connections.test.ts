@@ -5,12 +5,13 @@ import { kubeProxy } from '../../../../actors/kube-proxy.js'
 import { portRemapOffset } from '../../../../lib/io/sockets/host-port-mapping.js'
 import { loadSockets } from '../../../../lib/io/sockets/node/port.js'
 import type { AnyActor } from '../../../../lib/runtime/actor/index.js'
+import { afterFile } from '../../../support/after-file.js'
 import { skipUnlessLoopbackRange } from '../../../support/prerequisites.js'
 import { reserveAddresses, reservePorts } from '../../../support/reservations.js'
 import { PortHarness } from '../../io/port-harness.js'
 
 const claimed = await reserveAddresses()
-t.teardown(() => claimed.release())
+afterFile(() => claimed.release())
 const skip = claimed.loopback === 'one' && (skipUnlessLoopbackRange || 'this system has only 127.0.0.1')
 const [podPrefix, servicePrefix] = [`127.${claimed.podOctet}`, `127.${claimed.serviceOctet}`]
 

@@ -10,8 +10,6 @@ import { simulatedRunOf } from './counterfactuals/simulated-run.js'
 /** The explanations were corrected on the seeds up to 1,080. To measure them, set `FIRST_SEED` to a fresh one. */
 const { FIRST_SEED = '1001', ANSWERS = isLong ? '1000' : '20' } = process.env
 
-t.setTimeout(0) // At a low priority, it may get almost no processor time.
-
 t.test('the plans draw from every kind of fault', async t => {
   const plans = Array.from({ length: 200 }, (_, seed) => planFaults(seed, 'simulator'))
   const drawn = new Set(plans.flatMap(({ faults }) => faults.map(({ fault }) => fault.action)))

@@ -11,8 +11,6 @@ import { apps, templateOf } from './workload-cluster.js'
 
 const seeds = Array.from({ length: isLong ? 10 : 2 }, (_, index) => index + 1)
 
-t.setTimeout(1_200_000)
-
 function deploy(cluster, namespace, name, replicas, spec = {}) {
   cluster.request('POST', `/apis/apps/v1/namespaces/${namespace}/deployments`, {
     metadata: { name },

@@ -1,9 +1,10 @@
 import { Worker } from 'node:worker_threads'
 import t from 'tap'
 import { withoutPreloads } from '../../../../lib/runtime/threads/strip-preload-options.js'
+import { afterFile } from '../../../support/after-file.js'
 
 const originalExecArgv = process.execArgv
-t.teardown(() => Object.assign(process, { execArgv: originalExecArgv }))
+afterFile(() => Object.assign(process, { execArgv: originalExecArgv }))
 
 t.test("a worker thread does not inherit the process's preload options", async t => {
   const table: [options: string[], left: string[] | undefined][] = [

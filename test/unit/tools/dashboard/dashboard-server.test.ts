@@ -12,6 +12,7 @@ import {
 import { TraceReader } from '../../../../lib/runtime/trace/index.js'
 import { StreamReader } from '../../../../lib/tools/dashboard/stream/index.js'
 import { until } from '../../../e2e/cli-cluster-harness.js'
+import { afterFile } from '../../../support/after-file.js'
 import { TestHost } from '../../kubernetes/apiserver/fixture-actor-host.js'
 import { MemoryStore, memberActor } from '../../kubernetes/apiserver/fixture-store.js'
 
@@ -73,7 +74,7 @@ const host = new TestHost({
     }
   })
 })
-t.teardown(() => host.close())
+afterFile(() => host.close())
 const store = new MemoryStore()
 const stores = ['control-0/store', 'control-1/store']
 for (const member of stores) host.start(member, memberActor, store)

@@ -16,6 +16,7 @@ import {
   planEdit,
   readObject
 } from '../../../../lib/tools/dashboard/manifests/index.js'
+import { afterFile } from '../../../support/after-file.js'
 import { isLong } from '../../../support/long.js'
 import { skipUnlessUnixShell } from '../../../support/prerequisites.js'
 import { noKubectl, TestCluster } from '../../kubernetes/apiserver/fixture-cluster.js'
@@ -25,7 +26,7 @@ import { clientRunnerOf } from './run-with-client.js'
 const table = JSON.parse(readFileSync(new URL('../../../../resources/schemas.json', import.meta.url), 'utf8'))
 const schemas = { get: name => table[name] }
 const cluster = await TestCluster.start({ listen: true })
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 const run = clientRunnerOf(cluster)
 const read = (key: string) => run(api => readObject(api, key))
 const apply = (object: object) => run(api => applyText(api, JSON.stringify(object)))

@@ -3,11 +3,12 @@
 
 import t from 'tap'
 import { applyText, performObjectAction, removeObject } from '../../../../lib/tools/dashboard/manifests/index.js'
+import { afterFile } from '../../../support/after-file.js'
 import { TestCluster } from '../../kubernetes/apiserver/fixture-cluster.js'
 import { clientRunnerOf } from './run-with-client.js'
 
 const cluster = await TestCluster.start()
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 
 const runWithClient = clientRunnerOf(cluster)
 const apply = (text: string) => runWithClient(client => applyText(client, text))

@@ -3,6 +3,7 @@
 
 import t from 'tap'
 import { DashboardState } from '../../../../lib/tools/dashboard/web/dashboard-state.js'
+import { afterFile } from '../../../support/after-file.js'
 
 const second = 1_000_000
 const frames = new Map()
@@ -12,7 +13,7 @@ Object.assign(globalThis, {
   requestAnimationFrame: frame => frames.set(++frameLast, frame) && frameLast,
   cancelAnimationFrame: id => frames.delete(id)
 })
-t.teardown(() => {
+afterFile(() => {
   for (const name of ['requestAnimationFrame', 'cancelAnimationFrame']) Reflect.deleteProperty(globalThis, name)
 })
 

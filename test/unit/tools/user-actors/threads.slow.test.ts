@@ -13,13 +13,14 @@ import { TraceReader } from '../../../../lib/runtime/trace/index.js'
 import { loadSystem } from '../../../../lib/tools/user-actors/index.js'
 import { compile, importCompiled } from '../../../../lib/tools/user-actors/node/index.js'
 import { runOnThreads } from '../../../../lib/tools/user-actors/threads/index.js'
+import { afterFile } from '../../../support/after-file.js'
 import { skipUnlessLong } from '../../../support/long.js'
 import { skipUnlessSignals } from '../../../support/prerequisites.js'
 
 const timeout = 120_000
 const command = fileURLToPath(new URL('../../../../bundle/kabuki.js', import.meta.url))
 const directory = mkdtempSync(join(tmpdir(), 'kabuki-threads-'))
-t.teardown(() => rmSync(directory, { recursive: true }))
+afterFile(() => rmSync(directory, { recursive: true }))
 
 /**
  * Writes a system in which a client keeps incrementing a counter, and both log anything unusual. `handler` is inserted

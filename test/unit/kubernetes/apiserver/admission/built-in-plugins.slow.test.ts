@@ -5,10 +5,11 @@ import t from 'tap'
 import { controller } from '../../../../../actors/controller.js'
 import { AdmissionChain } from '../../../../../lib/kubernetes/apiserver/admission/chain.js'
 import { plugins } from '../../../../../lib/kubernetes/apiserver/admission/plugins.js'
+import { afterFile } from '../../../../support/after-file.js'
 import { TestCluster, type TestResponse } from '../fixture-cluster.js'
 
 const cluster = await TestCluster.start()
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 
 const pathOf = (namespace: string, plural: string): string => `/api/v1/namespaces/${namespace}/${plural}`
 const pod = (name: string, spec: object = {}): object => ({

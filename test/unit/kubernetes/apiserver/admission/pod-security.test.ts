@@ -1,10 +1,11 @@
 // Tests the rules of the Pod Security Standards, and how a pod that violates one is rejected.
 
 import t from 'tap'
+import { afterFile } from '../../../../support/after-file.js'
 import { TestCluster } from '../fixture-cluster.js'
 
 const cluster = await TestCluster.start()
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 
 const label = 'pod-security.kubernetes.io'
 const safe = {

@@ -1,10 +1,11 @@
 // Tests the resize, binding and eviction of pods on Kubernetes 1.37.
 
 import t from 'tap'
+import { afterFile } from '../../../../support/after-file.js'
 import { TestCluster } from '../fixture-cluster.js'
 
 const cluster = await TestCluster.start({ gates: { kubernetesVersion: '1.37' } })
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 
 const pods = '/api/v1/namespaces/default/pods'
 const withCpuRequest = (cpu: string) => ({ resources: { requests: { cpu } } })

@@ -1,10 +1,11 @@
 // Tests how admission defaults and validates pods and Services, on a cluster without controllers.
 
 import t from 'tap'
+import { afterFile } from '../../../../support/after-file.js'
 import { TestCluster, type TestResponse } from '../fixture-cluster.js'
 
 const cluster = await TestCluster.start()
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 
 const inNamespace = (namespace: string, plural: string): string => `/api/v1/namespaces/${namespace}/${plural}`
 const makeNamespace = (name: string): Promise<TestResponse> =>

@@ -2,11 +2,12 @@
 // 1.34.
 
 import t from 'tap'
+import { afterFile } from '../../../../support/after-file.js'
 import { TestCluster } from '../fixture-cluster.js'
 import { bindingOf, deployment, invalidPolicyCases, mutationCases, policyOf } from './mutating-policy-cases.js'
 
 const cluster = await TestCluster.start()
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 
 const registration = '/apis/admissionregistration.k8s.io/v1'
 const configMaps = '/api/v1/namespaces/default/configmaps'

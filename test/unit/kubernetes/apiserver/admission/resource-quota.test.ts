@@ -3,10 +3,11 @@
 
 import t from 'tap'
 import { controller } from '../../../../../actors/controller.js'
+import { afterFile } from '../../../../support/after-file.js'
 import { TestCluster, type TestResponse } from '../fixture-cluster.js'
 
 const cluster = await TestCluster.start()
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 cluster.startServer(1)
 await cluster.until('the second apiserver is ready', () => cluster.facts('control-1/apiserver').ready === true)
 

@@ -4,6 +4,7 @@
 import t from 'tap'
 import type { FetchRequest } from '../../../../../lib/io/sockets/index.js'
 import type { AnyActor } from '../../../../../lib/runtime/actor/index.js'
+import { afterFile } from '../../../../support/after-file.js'
 import { noKubectl, TestCluster, type TestResponse } from '../fixture-cluster.js'
 import {
   configMap,
@@ -39,7 +40,7 @@ const sockets = (): AnyActor =>
     on: { fetch: (_ctx: unknown, _state: null, request: FetchRequest) => fetch(request) }
   }) as AnyActor
 const cluster = await TestCluster.start({ listen: true, ports: { sockets } })
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 await cluster.createDefaultServiceAccount()
 
 const waitForCache = (): Promise<void> =>

@@ -4,6 +4,7 @@ import t from 'tap'
 import type { FetchRequest } from '../../../../../lib/io/sockets/index.js'
 import { resolveUrl, type Url } from '../../../../../lib/kubernetes/apiserver/remote/url.js'
 import type { AnyActor } from '../../../../../lib/runtime/actor/index.js'
+import { afterFile } from '../../../../support/after-file.js'
 import { TestCluster } from '../fixture-cluster.js'
 import { configMap, configMaps, service, services } from '../sample-objects-and-paths.js'
 
@@ -44,7 +45,7 @@ const cluster = await TestCluster.start({
   ports: { sockets },
   settings: { tokenWebhook: { server, version: 'v1', keptMs: 0 } }
 })
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 
 async function configure(clientConfig: object): Promise<void> {
   const rules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] }]

@@ -6,6 +6,7 @@
 import t from 'tap'
 import type { FetchRequest, FetchResponse } from '../../../../../lib/io/sockets/index.js'
 import { type AnyActor, type Flow, reject, sleep } from '../../../../../lib/runtime/actor/index.js'
+import { afterFile } from '../../../../support/after-file.js'
 import { TestCluster } from '../fixture-cluster.js'
 
 type Review = { apiVersion: string; request: any }
@@ -68,7 +69,7 @@ const sockets = (): AnyActor =>
     on: { fetch: (_ctx: unknown, _state: null, request: FetchRequest) => fetch(request) }
   }) as AnyActor
 const cluster = await TestCluster.start({ ports: { sockets } })
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 
 const configMaps = '/api/v1/namespaces/default/configmaps'
 const registration = '/apis/admissionregistration.k8s.io/v1'

@@ -6,6 +6,7 @@ import { connect } from 'node:http2'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
 import { parseTokenFile } from '../../../../../bin/settings/token-file.js'
+import { afterFile } from '../../../../support/after-file.js'
 import { TestCluster } from '../fixture-cluster.js'
 
 const cluster = await TestCluster.start({
@@ -16,7 +17,7 @@ const cluster = await TestCluster.start({
 const pki = cluster.pki
 if (pki === undefined) throw new Error('no certificates')
 const sessionWithoutCertificate = connect(`https://127.0.0.1:${cluster.port}`, { ca: pki.caPem })
-t.teardown(() => {
+afterFile(() => {
   sessionWithoutCertificate.destroy()
   cluster.close()
 })

@@ -7,6 +7,7 @@ import { defaultPolicy } from '../../../../../lib/kubernetes/apiserver/authoriza
 import { controllers } from '../../../../../lib/kubernetes/controllers/index.js'
 import { aggregatedRules } from '../../../../../lib/kubernetes/controllers/rbac/cluster-role-aggregation.js'
 import { txnOpsMaxDefault } from '../../../../../lib/store/mvcc/index.js'
+import { afterFile } from '../../../../support/after-file.js'
 import { TestCluster } from '../fixture-cluster.js'
 
 const cluster = await TestCluster.start({ listen: true })
@@ -16,7 +17,7 @@ const { certPem: cert, keyPem: key } = pki.admin
 const url = `https://127.0.0.1:${cluster.port}`
 const admin = connect(url, { ca: pki.caPem, cert, key })
 const sessionWithoutCertificate = connect(url, { ca: pki.caPem })
-t.teardown(() => {
+afterFile(() => {
   admin.destroy()
   sessionWithoutCertificate.destroy()
   cluster.close()

@@ -9,6 +9,7 @@ import { gunzipSync } from 'node:zlib'
 import t from 'tap'
 import type { FetchRequest } from '../../../../../lib/io/sockets/index.js'
 import { loadSockets } from '../../../../../lib/io/sockets/node/port.js'
+import { afterFile } from '../../../../support/after-file.js'
 import { PortHarness } from '../../../io/port-harness.js'
 import { TestCluster } from '../fixture-cluster.js'
 
@@ -49,7 +50,7 @@ const { caPem, admin } = cluster.pki as NonNullable<typeof cluster.pki>
 const tls = { ca: caPem, cert: admin.certPem, key: admin.keyPem }
 const session = connect(`https://127.0.0.1:${cluster.port}`, tls).on('error', () => undefined)
 const agent = new https.Agent({ ...tls, keepAlive: true })
-t.teardown(() => [session.destroy(), agent.destroy(), cluster.close(), realSockets.kill(), pod.close()])
+afterFile(() => [session.destroy(), agent.destroy(), cluster.close(), realSockets.kill(), pod.close()])
 
 type HeaderFields = Record<string, string | string[]>
 interface HttpResponse {

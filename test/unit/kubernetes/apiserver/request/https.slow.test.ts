@@ -9,6 +9,7 @@ import { get } from 'node:https'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import t from 'tap'
+import { afterFile } from '../../../../support/after-file.js'
 import { skipUnlessLong } from '../../../../support/long.js'
 import { noKubectl, TestCluster } from '../fixture-cluster.js'
 
@@ -18,7 +19,7 @@ if (pki === undefined) throw new Error('no certificates')
 const url = `https://127.0.0.1:${cluster.port}`
 const admin = connect(url, { ca: pki.caPem, cert: pki.admin.certPem, key: pki.admin.keyPem })
 const sessionWithoutCertificate = connect(url, { ca: pki.caPem })
-t.teardown(() => {
+afterFile(() => {
   admin.destroy()
   sessionWithoutCertificate.destroy()
   cluster.close()

@@ -12,12 +12,13 @@ import { AdmissionEnvironment } from '../../../../../lib/kubernetes/cel/index.js
 import { parseFieldSelector, parseLabelSelector, StatusError } from '../../../../../lib/kubernetes/object/index.js'
 import { formatYaml, readYaml } from '../../../../../lib/kubernetes/yaml/index.js'
 import { integerBelow, type Random, seededRandom } from '../../../../../lib/runtime/std/index.js'
+import { afterFile } from '../../../../support/after-file.js'
 import { isLong } from '../../../../support/long.js'
 import { TestCluster, type TestResponse } from '../fixture-cluster.js'
 import { configMap, configMaps, deployment, deployments, pods } from '../sample-objects-and-paths.js'
 
 const cluster = await TestCluster.start()
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 await cluster.createDefaultServiceAccount()
 await cluster.post(deployments, deployment('web'))
 

@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs'
 import { connect } from 'node:http2'
 import t from 'tap'
 import { ProtobufCodec } from '../../../../../lib/kubernetes/apiserver/request/protobuf/codec.js'
+import { afterFile } from '../../../../support/after-file.js'
 import { TestCluster } from '../fixture-cluster.js'
 
 const protobuf = 'application/vnd.kubernetes.protobuf'
@@ -19,7 +20,7 @@ if (pki === undefined) throw new Error('no certificates')
 const dial = () =>
   connect(`https://127.0.0.1:${port}`, { ca: pki.caPem, cert: pki.admin.certPem, key: pki.admin.keyPem })
 let session = dial()
-t.teardown(() => {
+afterFile(() => {
   session.destroy()
   cluster.close()
 })

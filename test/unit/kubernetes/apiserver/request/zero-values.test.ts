@@ -3,11 +3,12 @@
 
 import t from 'tap'
 import { decodeInformerEvents } from '../../../../../lib/kubernetes/client/watch-decoder.js'
+import { afterFile } from '../../../../support/after-file.js'
 import { TestCluster } from '../fixture-cluster.js'
 import { pod, pods } from '../sample-objects-and-paths.js'
 
 const cluster = await TestCluster.start()
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 await cluster.createDefaultServiceAccount()
 
 t.test('a pod status includes the zero values that upstream writes', async t => {

@@ -2,11 +2,12 @@
 // are sent as actor messages to a server with an in-memory store.
 
 import t from 'tap'
+import { afterFile } from '../../../../support/after-file.js'
 import { TestCluster, type TestResponse } from '../fixture-cluster.js'
 import { deployment } from '../sample-objects-and-paths.js'
 
 const cluster = await TestCluster.start()
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 await cluster.createDefaultServiceAccount()
 
 const configMaps = '/api/v1/namespaces/default/configmaps'

@@ -2,6 +2,7 @@
 // to a server with an in-memory store. Invalid objects are covered by `invalid-requests.txt`.
 
 import t from 'tap'
+import { afterFile } from '../../../../support/after-file.js'
 import { TestCluster } from '../fixture-cluster.js'
 import {
   configMap,
@@ -15,7 +16,7 @@ import {
 } from '../sample-objects-and-paths.js'
 
 const cluster = await TestCluster.start()
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 await cluster.createDefaultServiceAccount()
 
 interface InvalidRequestCase {

@@ -2,11 +2,12 @@
 // writes the 1.34 objects.
 
 import t from 'tap'
+import { afterFile } from '../../../../support/after-file.js'
 import { noKubectl, TestCluster } from '../fixture-cluster.js'
 import { deployment } from '../sample-objects-and-paths.js'
 
 const cluster = await TestCluster.start({ listen: true, gates: { kubernetesVersion: '1.37' } })
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 const defaultServiceCidr = '/apis/networking.k8s.io/v1/servicecidrs/kubernetes'
 await cluster.until(
   'the first ServiceCIDR is ready',

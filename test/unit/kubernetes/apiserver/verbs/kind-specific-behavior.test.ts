@@ -2,12 +2,13 @@
 // upstream.
 
 import t from 'tap'
+import { afterFile } from '../../../../support/after-file.js'
 import { bases } from '../../kinds/random-objects.js'
 import { TestCluster } from '../fixture-cluster.js'
 import { pod, pods, service, services } from '../sample-objects-and-paths.js'
 
 const cluster = await TestCluster.start()
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 await cluster.createDefaultServiceAccount()
 const merge = (path: string, patch: object) => cluster.patch(path, 'merge-patch+json', patch)
 

@@ -3,10 +3,11 @@
 // API concepts.
 
 import t from 'tap'
+import { afterFile } from '../../../../support/after-file.js'
 import { TestCluster, type TestResponse } from '../fixture-cluster.js'
 
 const cluster = await TestCluster.start()
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 const path = '/api/v1/namespaces/default/configmaps'
 const objectNamed = (name: string) => ({ metadata: { name } })
 const revision = (): string => String(cluster.store.mvcc.revision)

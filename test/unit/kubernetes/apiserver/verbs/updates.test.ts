@@ -1,6 +1,7 @@
 // Tests that updates are validated and stored as they are upstream.
 
 import t from 'tap'
+import { afterFile } from '../../../../support/after-file.js'
 import { TestCluster } from '../fixture-cluster.js'
 import { configMap, configMaps, deployment, deployments, pod, pods } from '../sample-objects-and-paths.js'
 import { runUpdateCase, updateCases } from './update-cases.js'
@@ -9,7 +10,7 @@ const gatedCluster = await TestCluster.start({
   gates: { featureGates: { HostnameOverride: true, ImageVolume: true, ContainerRestartRules: true } }
 })
 const defaultCluster = await TestCluster.start()
-t.teardown(() => [gatedCluster, defaultCluster].map(testCluster => testCluster.close()))
+afterFile(() => [gatedCluster, defaultCluster].map(testCluster => testCluster.close()))
 await gatedCluster.createDefaultServiceAccount()
 await defaultCluster.createDefaultServiceAccount()
 

@@ -6,6 +6,7 @@ import type { KubeletProtocol } from '../../../../../lib/kubernetes/client/index
 import { kinds } from '../../../../../lib/kubernetes/kinds/index.js'
 import { type ApiObject, errors } from '../../../../../lib/kubernetes/object/index.js'
 import { type Actor, reject } from '../../../../../lib/runtime/actor/index.js'
+import { afterFile } from '../../../../support/after-file.js'
 import { TestCluster, type TestResponse, type TestWatch } from '../fixture-cluster.js'
 import {
   configMap,
@@ -19,7 +20,7 @@ import {
 } from '../sample-objects-and-paths.js'
 
 const cluster = await TestCluster.start()
-t.teardown(() => cluster.close())
+afterFile(() => cluster.close())
 await cluster.createDefaultServiceAccount()
 
 const newEvent = {

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { serveSite } from '../../../../../bin/commands/playground/site-server.js'
 import { hasScreen } from '../../../../../lib/runtime/platform/index.js'
+import { afterFile } from '../../../../support/after-file.js'
 import { skipUnlessSignals } from '../../../../support/prerequisites.js'
 import { exampleFile } from './load-example-and-find-failure.js'
 
@@ -16,7 +17,7 @@ const command = fileURLToPath(new URL('../../../../../bundle/kabuki.js', import.
 const playground = (...args: string[]) =>
   spawnSync(process.execPath, [command, 'playground', ...args], { encoding: 'utf8' })
 const directory = mkdtempSync(join(tmpdir(), 'kabuki-playground-'))
-t.teardown(() => rmSync(directory, { recursive: true }))
+afterFile(() => rmSync(directory, { recursive: true }))
 const trace = join(directory, 'a run #1.trace')
 const traceText = '{"what":"trace","version":3,"source":"simulator","title":"A run","beganMs":0}\n'
 writeFileSync(trace, traceText)

@@ -15,8 +15,6 @@ import { playgroundActors, webManifest } from './fixture-cluster.js'
 const second = 1_000_000
 const web = 'deployments/default/web'
 
-t.setTimeout(300_000)
-
 /** Applies `web`, and then performs an action after each pause. A function gets the name of a pod. */
 function play(actions, pauseS = 2) {
   const history = new ClusterHistory()

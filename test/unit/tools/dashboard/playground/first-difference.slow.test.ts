@@ -13,8 +13,6 @@ const second = 1_000_000
 /** The observer sees a write a little before or after its API server records it. */
 const skewUs = 100_000
 
-t.setTimeout(1_800_000)
-
 const conditionOf = (object, type) => object.status?.conditions?.find(each => each.type === type)?.status
 
 /** These are the observed facts, under the names that the history gives to the same aspects. */

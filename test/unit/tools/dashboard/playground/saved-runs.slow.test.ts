@@ -16,8 +16,6 @@ const web = 'deployments/default/web'
 /** Leases expire, restarts back off and a rollout finishes in this time. A few sequences need two minutes. */
 const settleMs = isLong ? 180_000 : 90_000
 
-t.setTimeout(3_000_000)
-
 /** Notes each value that the user's objects have had in the store, and the last state of pods and nodes. */
 class Observer {
   readonly values = {}

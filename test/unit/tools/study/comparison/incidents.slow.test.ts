@@ -21,8 +21,6 @@ const mechanisms = {
 /** With one seed, a Job's pod that starts a second later by luck would be the first difference. */
 const seedCounts = { 'store-out-of-space': 2 }
 
-t.setTimeout(600_000)
-
 for (const [name, mechanism] of Object.entries(mechanisms))
   t.test(`the comparison of ${name} with its twin names the mechanism`, async t => {
     const report = compare(readIncident(name), readIncident(`${name}-fixed`), [], seedCounts[name] ?? 1)
