@@ -19,20 +19,37 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
+  lint:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - run: npm run lint
+
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 20
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4, 5, 6]
     env:
-      # The step with --root runs the tests that need these.
+      # The job `root` runs the tests that need these.
       KABUKI_MAY_SKIP: needs root|/dev/fuse|NO CGROUP
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
       - run: npm install --global npm@latest
-      - run: npm run lint
-      - run: npm test
-      - run: npm run test:slow
-      - run: sudo -E env "PATH=$PATH" KABUKI_MAY_SKIP= npm test -- --root
+      - run: npm test -- test --shard ${{ matrix.shard }}/6
+
+  root:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/setup
+      - run: sudo -E env "PATH=$PATH" npm test -- --root
 
   dashboard:
     runs-on: ubuntu-24.04
@@ -45,11 +62,12 @@ jobs:
   # Tests that need Linux skip themselves. Windows checks out with core.autocrlf, and npm runs its scripts in cmd.exe.
   desktop:
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 60
+    timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
         os: [windows-latest, macos-latest]
+        shard: [1, 2, 3, 4, 5, 6]
     # Git's bash would put Unix tools on the PATH, which a Windows user does not have.
     defaults:
       run:
@@ -71,7 +89,8 @@ jobs:
           version: v4.0.0
       - run: npm ci
       - run: npm start -- --ephemeral -- kubectl get nodes
+        if: matrix.shard == 1
         shell: bash
       - run: npm run lint
-      - run: npm test
-      - run: npm run test:slow
+        if: matrix.shard == 1
+      - run: npm test -- test --shard ${{ matrix.shard }}/6
