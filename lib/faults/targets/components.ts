@@ -82,8 +82,6 @@ function resolveName(name: string, topology: FaultTopology, search: ComponentSea
   if (isExactName(name, topology)) return [name]
   if (name.startsWith(zonePrefix)) return resolveZone(name.slice(zonePrefix.length), topology, search)
   if (isGlob(name)) return resolveGlob(name, topology, search)
-  const legacy = resolveLegacyThread(name, topology, search)
-  if (legacy.length > 0) return legacy
   const [roleName = '', qualifier, ...more] = splitRole(name)
   const withRole = (role: string): ComponentInfo[] => topology.parts.filter(component => component.role === role)
   const all = withRole(roleName).length > 0 ? withRole(roleName) : withRole(roleName.replace(/^kube-/, ''))
@@ -110,25 +108,6 @@ function resolveZone(
 }
 
 const isUp = ({ state }: ComponentInfo): boolean => state === 'running' || state === 'paused'
-
-/**
- * Earlier releases ran the kubelets and kube-proxies of several nodes in a thread such as `root/nodes-1-3`. Such a name
- * still resolves to those actors.
- */
-function resolveLegacyThread(
-  name: string,
-  { parts }: FaultTopology,
-  { includesDown, outlastsRestart }: ComponentSearch
-): string[] {
-  const [, threadKind, first, last] = /^root\/(nodes|kubelet|kube-proxy)-(\d+)-(\d+)$/.exec(name) ?? []
-  const roles = threadKind === 'nodes' ? ['kubelet', 'kube-proxy'] : [threadKind]
-  const numberOf = ({ address }: ComponentInfo): number => Number(/worker-(\d+)\//.exec(address)?.[1])
-  const all = parts.filter(
-    component =>
-      roles.includes(component.role) && numberOf(component) >= Number(first) && numberOf(component) <= Number(last)
-  )
-  return (includesDown || outlastsRestart || !all.some(isUp) ? all : all.filter(isUp)).map(({ address }) => address)
-}
 
 /** The actors on `root` supervise the others, so they are only matched by an explicit name or role. */
 function resolveGlob(glob: string, { machines, parts }: FaultTopology, search: ComponentSearch): string[] {

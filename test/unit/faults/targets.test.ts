@@ -30,8 +30,6 @@ t.test('each form of target resolves to the expected machines, components or pod
     ['part', 'kube-scheduler:follower', 'control-0/scheduler'],
     ['part', 'deployment-controller', 'control-0/deployment-controller'],
     ['part', 'worker-*/kubelet', 'worker-1/kubelet worker-2/kubelet worker-3/kubelet'],
-    ['part', 'root/nodes-1-2', 'worker-1/kubelet worker-2/kubelet'],
-    ['part', 'root/nodes-1-4', 'worker-1/kubelet worker-2/kubelet worker-3/kubelet'],
     ['part', 'control-0/*', 'control-0/store control-0/apiserver control-0/scheduler control-0/controller-manager'],
     ['part', 'zone/a', 'worker-1 worker-3'],
     ['part', 'worker-1/kubelet,zone/a,leader', 'worker-1 worker-3 control-1/store'],

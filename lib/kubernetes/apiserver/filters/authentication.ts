@@ -78,10 +78,6 @@ function deriveUser(address: string): User {
     case 'reconciler': // This is a user's controller, which runs on its own machine.
       return componentUser(`kabuki:${machine}`)
   }
-  // When many nodes share a thread, the actor name contains the node name. For example, `worker-1/kubelet-7` is the
-  // kubelet of node `7`.
-  const { node } = /^kubelet-(?<node>.+)$/.exec(actor)?.groups ?? {}
-  if (node !== undefined) return { name: `system:node:${node}`, groups: [nodesGroup, authenticatedGroup] }
   if (actor.startsWith('scheduler-plugin-')) return componentUser('system:kube-scheduler')
   if (address === dnsActor) return componentUser(dnsUser)
   if (machine === 'root') return { name: 'system:root', groups: [mastersGroup, authenticatedGroup] }
