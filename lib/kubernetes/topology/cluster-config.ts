@@ -179,3 +179,10 @@ export const defaultClusterConfig: ClusterConfig = {
   nodeThreads: 'each',
   controllerThreads: 'one'
 }
+
+/**
+ * Whether other kabuki processes may join this cluster. That needs an external etcd, and Services that are not on this
+ * process's own loopback addresses.
+ */
+export const isSharedCluster = ({ etcd, advertiseAddress, serviceCidr }: ClusterConfig): boolean =>
+  etcd !== undefined && (advertiseAddress !== undefined || serviceCidr !== '')

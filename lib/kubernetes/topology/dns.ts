@@ -1,4 +1,4 @@
-// Decides whether a cluster has a DNS server, where it listens and when it starts.
+// Decides whether a cluster has a DNS server, and where it listens.
 
 import type { Ref } from '../../runtime/actor/index.js'
 import { dnsAddress } from '../network/index.js'
@@ -13,18 +13,6 @@ import { timingOf } from './timing.js'
  */
 export const hasDns = (config: ClusterConfig, environment: ClusterEnvironment): boolean =>
   environment.isAdvertised === true || (hasPodNetwork(config, environment) && hasNodes(config, environment))
-
-/**
- * The DNS server starts on demand unless there can be real pods. Their lookups bypass the fabric, and so could not
- * trigger its start. In the simulator, an early start costs no thread.
- */
-export const dnsStartMode = (
-  { runtime }: ClusterConfig,
-  environment: ClusterEnvironment
-): { readonly onDemand?: true } =>
-  runtime === 'runc' || environment.isAdvertised === true || environment.hasSimulatedSockets === true
-    ? {}
-    : { onDemand: true }
 
 export const dnsArgs = (
   { serviceCidr, allowHostPorts, timing }: ClusterConfig,

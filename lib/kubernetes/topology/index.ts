@@ -1,7 +1,8 @@
 // Defines a cluster's configuration, and turns it into a topology of actors, threads and machines. This module has no
 // side effects.
 
-export { type ClusterConfig, defaultClusterConfig } from './cluster-config.js'
+export { clusterSupervisor, dashboard, rootSupervisor } from './actor-addresses.js'
+export { type ClusterConfig, defaultClusterConfig, isSharedCluster } from './cluster-config.js'
 export { cpusRange } from './cpus.js'
 export { leaderElectionError, leaderElectionRangeMs } from './leader-election.js'
 export {
@@ -30,14 +31,7 @@ export { networkedEnvironment, simulatedEnvironment } from './settings-provided-
 export { electionTimeoutRangeMs, heartbeatIntervalRangeMs, storeTimingError } from './store-timing.js'
 export { type TimingName, timingNames } from './timing.js'
 export type { ActorArgsByName, ChildSpec, ClusterTopology, MachineSpec } from './topology.js'
-export {
-  buildTopology,
-  clusterSupervisor,
-  dashboard,
-  isSharedCluster,
-  rootSupervisor,
-  supervisorSpec
-} from './topology.js'
+export { buildTopology, supervisorSpec } from './topology.js'
 export {
   type AccessResponse,
   type AddedController,

@@ -4,6 +4,7 @@
 // not affect another. Further nodes share threads, because each thread takes about 13 MB and 60 ms to start. The actors
 // that run programs never share a thread: a paused machine must stop its containers' programs, which are not actors.
 
+import type { ChildSpec } from '../../runtime/supervisor/index.js'
 import type { ClusterConfig } from './cluster-config.js'
 
 /**
@@ -15,6 +16,13 @@ const firstNodes = 8
  * kubelets do less work than the API server.
  */
 const nodesPerThread = { simulated: 1000, others: 100 } as const
+
+export const inOwnThread = (address: string, actor: string, args: unknown): ChildSpec => ({
+  address,
+  actor,
+  args,
+  thread: address
+})
 
 /** An inclusive range of zero-based node indexes that share threads. */
 interface ThreadGroup {
