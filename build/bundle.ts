@@ -9,6 +9,7 @@ import { type BuildOptions, build, type Metafile, type Plugin, transform } from 
 import { actorNames as catalog } from '../actors/catalog.js'
 import { sharedBundles } from '../lib/hosts/threads/index.js'
 import { coldCacheName, loaderSource } from './bundles/code-cache-loader.js'
+import { controllerMetadataPlugin } from './bundles/controller-metadata.js'
 import { lazyModules, lazyModulesPlugin } from './bundles/lazy-modules.js'
 import { bundleLibraries, externalLibrariesPlugin } from './bundles/libraries.js'
 import { writeLicenses } from './bundles/licenses.js'
@@ -43,7 +44,7 @@ const common = {
   bundle: true,
   platform: 'node',
   target: 'node26',
-  plugins: [externalLibrariesPlugin] as [typeof externalLibrariesPlugin],
+  plugins: [externalLibrariesPlugin, controllerMetadataPlugin] as Plugin[],
   metafile: true,
   absWorkingDir: checkout,
   sourcemap: hasSourceMaps,

@@ -7,8 +7,9 @@
 
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, sep } from 'node:path'
-import { type BuildOptions, build, type Metafile } from 'esbuild'
+import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
 import { defaultVersion, kubernetesVersions } from '../../lib/kubernetes/feature-gates/index.js'
+import { controllerMetadataPlugin } from '../bundles/controller-metadata.js'
 import { writeLicenses } from '../bundles/licenses.js'
 import { checkout, dist } from '../paths.js'
 import { directImports } from './bypass-index-modules.js'
@@ -23,7 +24,7 @@ const common = {
   format: 'esm',
   splitting: true,
   chunkNames: 'part-[hash]',
-  plugins: [directImports] as [typeof directImports],
+  plugins: [controllerMetadataPlugin, directImports] as Plugin[],
   platform: 'browser',
   target: 'es2022',
   metafile: true,

@@ -46,14 +46,27 @@ import {
 } from '../client/index.js'
 import { type Feature, type Gates, gatesOf } from '../feature-gates/index.js'
 import { type ApiObject, objectKey } from '../object/index.js'
+import type { GatedRule } from '../roles/index.js'
 import { RestMapper } from './discovery.js'
 import type { ControllerOptions } from './options.js'
 import { ProblemTracker } from './report-blocked-controllers.js'
 import { ThrottledWork } from './throttled-work.js'
 
-export interface ControllerDefinition {
+/** What other components know of a controller. It is plain data. */
+export interface ControllerMetadata {
   /** The name of the controller's actor and the source of its events, such as `replicaset-controller`. */
   readonly name: string
+  /** Its service account in kube-system, which has upstream's role of that name, if any. The default is `name`. */
+  readonly serviceAccount?: string
+  /** The controller has the identity of the controller manager instead of a service account. */
+  readonly actsAsManager?: true
+  /** What it needs beyond upstream's role, such as its own watches: upstream's controllers share the manager's. */
+  readonly extraRules?: readonly GatedRule[]
+  /** The name of upstream's main queue in metrics. The default is `name` without `-controller`. */
+  readonly queueName?: string
+}
+
+export interface ControllerDefinition extends ControllerMetadata {
   /** The controller runs only if this feature gate is enabled. */
   readonly gate?: Feature
   /** The controller is started when an object that matches one of these triggers appears. */

@@ -100,7 +100,12 @@ export const selectControllers = memoizeByObject(
 export const findController = (name: string): ControllerDefinition | undefined =>
   controllers.find(controller => controller.name === name)
 
-export { type ControllerDefinition, ControllerScope, type ReconcileResult } from './controller-framework.js'
+export {
+  type ControllerDefinition,
+  type ControllerMetadata,
+  ControllerScope,
+  type ReconcileResult
+} from './controller-framework.js'
 export { type ControllerManagerConfig, LeaderElectedControllers } from './leader-elected-controllers.js'
 export { type ControllerOptions, controllerDefaults, optionsFor } from './options.js'
 export { createScopeState, type ScopeState, scopeHandlers } from './wake-controller-on-messages.js'

@@ -5,8 +5,9 @@
 
 import { httpPort } from '../../io/http/index.js'
 import type { ControllerOptions, LeaderElectedControllers, ScopeState } from '../../kubernetes/controllers/index.js'
+import { controllerMetadata } from '../../kubernetes/controllers/metadata.js'
 import { ask, type Flow, type Ref } from '../../runtime/actor/index.js'
-import { CounterVector, getOwn, type MetricFamily } from '../../runtime/std/index.js'
+import { CounterVector, type MetricFamily } from '../../runtime/std/index.js'
 import { ApiRequestMeter, apiRequestFamily } from './api-request-meter.js'
 import { endpointHandlers } from './endpoint.js'
 import { type AnyContext, type Extensible, extendActor } from './extend-actor.js'
@@ -31,29 +32,8 @@ interface ManagerArgs extends SecureEndpointArgs {
 const controllerTimeoutMs = 500
 const controllersTimeoutMs = 3_000
 
-/** The name of upstream's main queue, where it is not the controller's name without `-controller`. */
-const queueNames: Readonly<Record<string, string>> = {
-  'bootstrap-signer-controller': 'bootstrap_signer_queue',
-  'clusterrole-aggregation-controller': 'ClusterRoleAggregator',
-  'endpointslice-controller': 'endpoint_slice',
-  'endpointslicemirroring-controller': 'endpoint_slice_mirroring',
-  'ephemeral-volume-controller': 'ephemeral_volume',
-  'expand-controller': 'volume_expand',
-  'garbage-collector': 'garbage_collector_attempt_to_delete',
-  'horizontal-pod-autoscaler': 'horizontalpodautoscaler',
-  'node-lifecycle-controller': 'node_lifecycle_controller',
-  'persistent-volume-binder': 'claims',
-  'pod-garbage-collector': 'orphaned_pods_nodes',
-  'replication-controller': 'replicationmanager',
-  'resource-claim-controller': 'resource_claim',
-  'resourcequota-controller': 'resourcequota_primary',
-  'serviceaccount-token-controller': 'serviceaccount_tokens_secret',
-  'token-cleaner-controller': 'token_cleaner',
-  'ttl-after-finished-controller': 'ttl_jobs_to_delete'
-}
-
 const queueNameOf = (controller: string): string =>
-  getOwn(queueNames, controller) ?? controller.replace(/-controller$/, '')
+  controllerMetadata.find(({ name }) => name === controller)?.queueName ?? controller.replace(/-controller$/, '')
 
 interface ControllerMeters {
   readonly requests: ApiRequestMeter

@@ -191,13 +191,34 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [...base, ...of('kubernetes', 'names object')],
     types: ['lib/runtime/trace', ...of('kubernetes', 'network flood')]
   },
+  'lib/kubernetes/roles': { imports: [], types: of('kubernetes', 'feature-gates kinds') },
+  'lib/kubernetes/scheduler': {
+    imports: [...component, 'lib/kubernetes/costs'],
+    parts: [
+      'framework',
+      'dra',
+      'volumes',
+      'cache',
+      'plugins',
+      'queue',
+      'config',
+      'filter-and-score',
+      'extenders',
+      'pre-bind',
+      'loop'
+    ],
+    partsShareTypes: true // Plugins receive the cache, which in turn uses the framework's types.
+  },
+  // Controllers use the scheduler's code to find the nodes that a pod fits on.
+  'lib/kubernetes/controllers': { imports: [...component, ...of('kubernetes', 'roles scheduler')] },
+  // The API server imports only the controllers' metadata, for their accounts and roles.
   'lib/kubernetes/apiserver': {
     imports: [
       ...ports,
       'lib/runtime/protobuf',
       'lib/store/storage',
       ...api,
-      ...of('kubernetes', 'aspects costs network health openapi cel yaml exec')
+      ...of('kubernetes', 'aspects costs network health openapi cel yaml exec roles controllers')
     ],
     types: ['lib/kubernetes/client'], // The client folder defines the protocol for calling the API with actor messages.
     packages: ['sorted-btree'],
@@ -232,25 +253,6 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...['faults', 'options', 'graceful-shutdown', 'component-wiring']
     ]
   },
-  'lib/kubernetes/scheduler': {
-    imports: [...component, 'lib/kubernetes/costs'],
-    parts: [
-      'framework',
-      'dra',
-      'volumes',
-      'cache',
-      'plugins',
-      'queue',
-      'config',
-      'filter-and-score',
-      'extenders',
-      'pre-bind',
-      'loop'
-    ],
-    partsShareTypes: true // Plugins receive the cache, which in turn uses the framework's types.
-  },
-  // Controllers use the scheduler's code to find the nodes that a pod fits on.
-  'lib/kubernetes/controllers': { imports: [...component, 'lib/kubernetes/scheduler'] },
   // The kubelet uses the scheduler's checks to admit pods.
   'lib/kubernetes/kubelet': {
     imports: [
@@ -430,10 +432,10 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [
       ...ports,
       ...of('store', 'etcd member'),
-      ...of('kubernetes', 'feature-gates object client'),
+      ...of('kubernetes', 'feature-gates object client controllers'),
       'lib/kubernetes/topology'
     ],
-    types: of('kubernetes', 'scheduler controllers')
+    types: ['lib/kubernetes/scheduler']
   },
   'lib/observability/history/why': {
     imports: ['lib/runtime/std', ...of('kubernetes', 'names object'), 'lib/faults'],
@@ -954,6 +956,10 @@ export const otherEntryPoints: Readonly<
   'lib/runtime/threads': {
     files: ['index', 'seed-pool', 'links/codec'],
     reason: 'only the seed pool may load piscina, and seed runners need nothing else but the codec'
+  },
+  'lib/kubernetes/controllers': {
+    files: ['index', 'metadata'],
+    reason: 'the build replaces the metadata with its value, so its readers load no controller'
   },
   'lib/runtime/protobuf': {
     files: ['index', 'wire'],

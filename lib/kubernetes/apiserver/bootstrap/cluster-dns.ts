@@ -13,9 +13,9 @@ import {
   serviceKind
 } from '../../kinds/index.js'
 import { clusterDnsIndex, dnsUser } from '../../names/index.js'
+import { rule } from '../../roles/index.js'
 import { addressAt, parseCidr } from '../admission/services/cidr.js'
 import { isAddressTaken } from '../admission/services/look-up-ranges-and-ips.js'
-import { rule } from '../authorization/rbac/rule-builders.js'
 import type { NameServer } from '../context/actor-protocol.js'
 import type { LoopbackClient } from '../context/loopback.js'
 import { cachedEntry, entriesOf, memoizePerEntry } from '../storage/cache-lookup.js'

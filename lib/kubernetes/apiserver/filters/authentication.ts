@@ -5,7 +5,7 @@
 // it.
 
 import { type Flow, machineOf } from '../../../runtime/actor/index.js'
-import { getOwn } from '../../../runtime/std/index.js'
+import { controllerMetadata } from '../../controllers/metadata.js'
 import { dnsActor, dnsUser, floodClientActor, flooderActor } from '../../names/index.js'
 import { userOfFlood } from '../authentication/flood-user.js'
 import type { RequestAuthenticator } from '../authentication/request-authenticator.js'
@@ -18,7 +18,6 @@ import {
   serviceAccount,
   type User
 } from '../authentication/user.js'
-import { hasController } from '../authorization/rbac/default-policy.js'
 import type { Exchange, Filter } from './filter.js'
 
 export const authentication = (deps: {
@@ -65,10 +64,7 @@ function deriveUser(address: string): User {
     case 'scheduler':
       return componentUser('system:kube-scheduler')
     case 'controller-manager':
-    // As upstream, the token controller uses the controller manager's identity, because the other controllers depend on
-    // it.
-    case 'serviceaccount-token-controller':
-      return componentUser('system:kube-controller-manager')
+      return controllerManagerUser
     case 'apiserver':
       return { name: 'system:apiserver', groups: [mastersGroup, authenticatedGroup] }
     case 'kubelet':
@@ -81,28 +77,11 @@ function deriveUser(address: string): User {
   if (actor.startsWith('scheduler-plugin-')) return componentUser('system:kube-scheduler')
   if (address === dnsActor) return componentUser(dnsUser)
   if (machine === 'root') return { name: 'system:root', groups: [mastersGroup, authenticatedGroup] }
-  const controller = getOwn(serviceAccountByController, actor) ?? actor
-  return hasController(controller) ? serviceAccount('kube-system', controller) : anonymous
-}
-
-/** Maps a controller to the upstream service account whose roles it uses, where the two names differ. */
-const serviceAccountByController: Readonly<Record<string, string>> = {
-  'daemonset-controller': 'daemon-set-controller',
-  'garbage-collector': 'generic-garbage-collector',
-  'node-lifecycle-controller': 'node-controller',
-  'serviceaccount-controller': 'service-account-controller',
-  'local-path-provisioner': 'persistent-volume-binder',
-  'certificatesigningrequest-signing-controller': 'certificate-controller',
-  'certificatesigningrequest-approving-controller': 'certificate-controller',
-  'certificatesigningrequest-cleaner-controller': 'certificate-controller',
-  'podcertificaterequest-cleaner-controller': 'podcertificaterequestcleaner',
-  'kube-apiserver-serving-clustertrustbundle-publisher-controller':
-    'kube-apiserver-serving-clustertrustbundle-publisher',
-  'service-cidr-controller': 'service-cidrs-controller',
-  'bootstrap-signer-controller': 'bootstrap-signer',
-  'token-cleaner-controller': 'token-cleaner',
-  'unused-claim-controller': 'pvc-protection-controller',
-  'storage-protection-controller': 'pvc-protection-controller'
+  const controller = controllerMetadata.find(({ name }) => name === actor)
+  if (controller === undefined) return anonymous
+  if (controller.actsAsManager === true) return controllerManagerUser
+  return serviceAccount('kube-system', controller.serviceAccount ?? actor)
 }
 
 const componentUser = (name: string): User => ({ name, groups: [authenticatedGroup] })
+const controllerManagerUser = componentUser('system:kube-controller-manager')

@@ -40,6 +40,7 @@ import {
 
 export const autoscalerController: ControllerDefinition = {
   name: 'horizontal-pod-autoscaler',
+  queueName: 'horizontalpodautoscaler',
   startTriggers: [{ resource: resources.horizontalPodAutoscalers }],
   alsoStarts: [],
   start: scope => new AutoscalerController(scope)

@@ -26,6 +26,8 @@ const signaturePrefix = 'jws-kubeconfig-'
 
 export const bootstrapSigner: ControllerDefinition = {
   name: 'bootstrap-signer-controller',
+  serviceAccount: 'bootstrap-signer',
+  queueName: 'bootstrap_signer_queue',
   startTriggers: [{ resource: resources.secrets, filter: isBootstrapToken }],
   alsoStarts: [],
   startsOnFailover: true,

@@ -7,6 +7,8 @@ import { bootstrapTokenNamespace, bootstrapTokenType, isBootstrapToken, tokenExp
 
 export const tokenCleaner: ControllerDefinition = {
   name: 'token-cleaner-controller',
+  serviceAccount: 'token-cleaner',
+  queueName: 'token_cleaner',
   startTriggers: [{ resource: resources.secrets, filter: isBootstrapToken }],
   alsoStarts: [],
   start(scope) {

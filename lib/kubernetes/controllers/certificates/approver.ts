@@ -13,6 +13,7 @@ const kubeletSigner = 'kubernetes.io/kube-apiserver-client-kubelet'
 
 export const certificateApprovingController: ControllerDefinition = {
   name: 'certificatesigningrequest-approving-controller',
+  serviceAccount: 'certificate-controller',
   startTriggers: [{ resource: resources.certificateSigningRequests }],
   alsoStarts: [],
   start(scope) {

@@ -12,6 +12,7 @@ const podRequestRetentionMs = 900_000 // Applies whether or not a signer has res
 
 export const certificateCleaner: ControllerDefinition = {
   name: 'certificatesigningrequest-cleaner-controller',
+  serviceAccount: 'certificate-controller',
   startTriggers: [{ resource: resources.certificateSigningRequests }],
   alsoStarts: [],
   startDelayMs: 10_000,
@@ -39,6 +40,7 @@ export const certificateCleaner: ControllerDefinition = {
 
 export const podCertificateCleaner: ControllerDefinition = {
   name: 'podcertificaterequest-cleaner-controller',
+  serviceAccount: 'podcertificaterequestcleaner',
   gate: 'PodCertificateRequest',
   startTriggers: [{ resource: resources.podCertificateRequests }],
   alsoStarts: [],

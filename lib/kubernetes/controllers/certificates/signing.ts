@@ -20,6 +20,7 @@ const backdateMs = 5 * 60_000 // Certificates are backdated to tolerate clock sk
 
 export const certificateSigningController: ControllerDefinition = {
   name: 'certificatesigningrequest-signing-controller',
+  serviceAccount: 'certificate-controller',
   startTriggers: [{ resource: resources.certificateSigningRequests }],
   alsoStarts: [],
   start: scope => new CertificateSigningController(scope)

@@ -13,6 +13,7 @@ const digestBytes = 12
 
 export const trustBundlePublisher: ControllerDefinition = {
   name: 'kube-apiserver-serving-clustertrustbundle-publisher-controller',
+  serviceAccount: 'kube-apiserver-serving-clustertrustbundle-publisher',
   gate: 'ClusterTrustBundle',
   startTriggers: [{ resource: resources.namespaces }],
   alsoStarts: [],

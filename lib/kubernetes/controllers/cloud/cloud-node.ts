@@ -11,6 +11,7 @@ import { type EventRecorder, lastChangeOf, resources } from '../../client/index.
 import type { Node } from '../../kinds/index.js'
 import { providedNodeIpAnnotation } from '../../names/index.js'
 import { findCondition, isBeingDeleted, setCondition } from '../../object/index.js'
+import { events, rule } from '../../roles/index.js'
 import {
   type ControllerDefinition,
   type ControllerScope,
@@ -37,6 +38,7 @@ export interface CloudInstance {
 
 export const cloudNodeController: ControllerDefinition = {
   name: 'cloud-node-controller',
+  extraRules: [rule('read patch delete', 'core', 'nodes'), rule('patch', 'core', 'nodes/status'), events],
   startTriggers: [
     {
       resource: resources.nodes,

@@ -18,6 +18,7 @@ import { explainDeletion, holdOfDaemonSet, NodeVacancies } from './daemon-reason
 
 export const daemonSetController: ControllerDefinition = {
   name: 'daemonset-controller',
+  serviceAccount: 'daemon-set-controller',
   startTriggers: [{ resource: resources.daemonSets }],
   alsoStarts: [],
   start: scope => new DaemonSetController(scope)

@@ -15,6 +15,7 @@ import {
   semanticEqual,
   setCondition
 } from '../../object/index.js'
+import { rule } from '../../roles/index.js'
 import {
   type ControllerDefinition,
   type ControllerScope,
@@ -25,6 +26,7 @@ import { calculateExpectedPodCounts, disruptionTargetStaleAtMs, evaluateBudget, 
 
 export const disruptionController: ControllerDefinition = {
   name: 'disruption-controller',
+  extraRules: [rule('list watch', 'core', 'pods')],
   startTriggers: [{ resource: resources.podDisruptionBudgets }],
   alsoStarts: [],
   start: scope => new DisruptionController(scope)

@@ -6,11 +6,14 @@ import { type EventRecorder, indexers, resources } from '../../client/index.js'
 import { deleteProtectionFinalizer, type PodClaim, podClaimsOf } from '../../devices/index.js'
 import type { Pod, ResourceClaim } from '../../kinds/index.js'
 import { objectKey } from '../../object/index.js'
+import { rule } from '../../roles/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { buildClaimFromTemplate, planForClaim, planForPod } from './claim-plan.js'
 
 export const resourceClaimController: ControllerDefinition = {
   name: 'resource-claim-controller',
+  extraRules: [rule('list watch', 'resource.k8s.io', 'resourceclaimtemplates')],
+  queueName: 'resource_claim',
   startTriggers: [{ resource: resources.resourceClaimTemplates }, { resource: resources.resourceClaims }],
   alsoStarts: [],
   start: scope => new ResourceClaimController(scope)

@@ -6,6 +6,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type EventRecorder, resources } from '../../client/index.js'
 import type { Device, Node, ResourceSlice } from '../../kinds/index.js'
 import { dns1123SubdomainErrors, semanticEqual } from '../../object/index.js'
+import { events, rule } from '../../roles/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 
 const devicesAnnotation = 'kabuki.dev/devices'
@@ -15,6 +16,12 @@ const devicesMax = 128 // The maximum number of devices in one ResourceSlice.
 
 export const nodeDevicesController: ControllerDefinition = {
   name: 'node-devices-controller',
+  extraRules: [
+    rule('list watch', 'core', 'nodes'),
+    rule('read create update delete', 'resource.k8s.io', 'resourceslices'),
+    rule('create', 'resource.k8s.io', 'deviceclasses'),
+    events
+  ],
   startTriggers: [
     { resource: resources.nodes, filter: ({ metadata }) => metadata.annotations?.[devicesAnnotation] !== undefined },
     // Existing slices also start the controller, because the annotation may have been removed while it was not running.

@@ -36,6 +36,7 @@ const allowsMirroring = ({ metadata }: ApiObject): boolean =>
 
 export const endpointMirrorController: ControllerDefinition = {
   name: 'endpointslicemirroring-controller',
+  queueName: 'endpoint_slice_mirroring',
   startTriggers: [
     { resource: resources.endpoints, filter: (endpoints, deleted) => !deleted && shouldMirror(endpoints) }
   ],

@@ -10,6 +10,7 @@ import { memoizeByObject } from '../../../runtime/std/index.js'
 import { indexers, isNamespaceTerminating, resources } from '../../client/index.js'
 import type { Endpoint, EndpointSlice, Endpoints, Pod, Service } from '../../kinds/index.js'
 import { controllerReference, isBeingDeleted, objectKey, sameMap, semanticEqual } from '../../object/index.js'
+import { controllerRoleRules } from '../../roles/index.js'
 import {
   type ControllerDefinition,
   type ControllerScope,
@@ -45,6 +46,9 @@ import { assignZones, cpuSharesByZone, wantsZoneHints } from './zone-hints.js'
 
 export const endpointSliceController: ControllerDefinition = {
   name: 'endpointslice-controller',
+  // This controller also maintains Endpoints.
+  extraRules: controllerRoleRules['endpoint-controller'] ?? [],
+  queueName: 'endpoint_slice',
   // The `kubernetes` Service does not need this controller. It has no selector, and the API servers publish their own
   // endpoints.
   startTriggers: [

@@ -72,6 +72,8 @@ function hasUnknownOwner(objects: Iterable<ApiObject>): boolean {
 
 export const garbageCollector: ControllerDefinition = {
   name: 'garbage-collector',
+  serviceAccount: 'generic-garbage-collector',
+  queueName: 'garbage_collector_attempt_to_delete',
   startTriggers: [
     // These kinds own most objects, so their deletions are watched from the start.
     { resource: resources.deployments, filter: needsCollector },

@@ -10,6 +10,7 @@ import { resources } from '../../client/index.js'
 import type { Ingress } from '../../kinds/index.js'
 import { ingressAddressIn } from '../../network/index.js'
 import { semanticEqual } from '../../object/index.js'
+import { events, rule } from '../../roles/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { unsupportedAnnotations } from './ingress-annotations.js'
 import { IngressSecrets } from './ingress-secrets.js'
@@ -17,6 +18,13 @@ import { buildRoutes, indexByKey, isIngressServed } from './routes.js'
 
 export const ingressController: ControllerDefinition = {
   name: 'ingress-controller',
+  extraRules: [
+    rule('list watch', 'networking.k8s.io', 'ingresses ingressclasses'),
+    rule('update', 'networking.k8s.io', 'ingresses/status'),
+    rule('list watch', 'core', 'services secrets'),
+    rule('list watch', 'discovery.k8s.io', 'endpointslices'),
+    events
+  ],
   startTriggers: [{ resource: resources.ingresses }],
   alsoStarts: [],
   startsOnFailover: true,

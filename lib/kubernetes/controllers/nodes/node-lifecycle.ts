@@ -10,6 +10,7 @@ import { type Attribution, type Flow, sleep } from '../../../runtime/actor/index
 import { type ApiResult, indexers, lastChangeOf, resources } from '../../client/index.js'
 import type { Node, Pod, Taint } from '../../kinds/index.js'
 import { findCondition, formatTime, parseTime, semanticEqual } from '../../object/index.js'
+import { rule } from '../../roles/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { isPodReady, isPodTerminal } from '../pods/pod-status-predicates.js'
 import {
@@ -37,6 +38,9 @@ import { TaintEvictionController } from './taint-eviction.js'
 
 export const nodeLifecycleController: ControllerDefinition = {
   name: 'node-lifecycle-controller',
+  serviceAccount: 'node-controller',
+  extraRules: [rule('list watch', 'coordination.k8s.io', 'leases')],
+  queueName: 'node_lifecycle_controller',
   startTriggers: [{ resource: resources.nodes }],
   alsoStarts: [],
   start: scope => new NodeLifecycleController(scope)

@@ -17,6 +17,7 @@ import {
 
 export const clusterRoleAggregationController: ControllerDefinition = {
   name: 'clusterrole-aggregation-controller',
+  queueName: 'ClusterRoleAggregator',
   startTriggers: [
     { resource: resources.clusterRoles, filter: (role, deleted, updated) => deleted || updated || !isDefaultRole(role) }
   ],

@@ -38,6 +38,7 @@ export const replicaSetController: ControllerDefinition = {
 
 export const replicationController: ControllerDefinition = {
   name: 'replication-controller',
+  queueName: 'replicationmanager',
   startTriggers: [{ resource: resources.replicationControllers }],
   alsoStarts: [],
   start: scope =>

@@ -9,6 +9,7 @@ import { getOwn, setOwn } from '../../../runtime/std/index.js'
 import { forEachPage, groupResource, type Lister, type Resource, resources } from '../../client/index.js'
 import type { Pod, ResourceQuota } from '../../kinds/index.js'
 import { type ApiObject, addQuantities, canonicalQuantity, formatQuantity, quantity } from '../../object/index.js'
+import { rule } from '../../roles/index.js'
 import {
   isCountedOnly,
   isStuckTerminating,
@@ -28,6 +29,9 @@ import { ExtendedResourceClaims } from './extended-resource-claims.js'
 
 export const resourceQuotaController: ControllerDefinition = {
   name: 'resourcequota-controller',
+  // This controller reads a quota again before it updates the usage.
+  extraRules: [rule('get', 'core', 'resourcequotas')],
+  queueName: 'resourcequota_primary',
   startTriggers: [{ resource: resources.resourceQuotas }],
   alsoStarts: [],
   start: scope => new ResourceQuotaController(scope)

@@ -21,6 +21,8 @@ const expirationSecondsMax = 2 ** 32
 
 export const serviceAccountTokenController: ControllerDefinition = {
   name: 'serviceaccount-token-controller',
+  actsAsManager: true, // As upstream, because the other controllers depend on it.
+  queueName: 'serviceaccount_tokens_secret',
   startTriggers: [
     {
       resource: resources.secrets,

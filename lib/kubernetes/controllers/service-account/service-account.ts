@@ -6,6 +6,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiResult, isNamespaceTerminating, resources } from '../../client/index.js'
 import type { Namespace } from '../../kinds/index.js'
 import { semanticEqual } from '../../object/index.js'
+import { controllerRoleRules, rule } from '../../roles/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 
 const rootCaConfigMapName = 'kube-root-ca.crt'
@@ -14,6 +15,12 @@ const descriptionAnnotation = 'kubernetes.io/description'
 
 export const serviceAccountController: ControllerDefinition = {
   name: 'serviceaccount-controller',
+  serviceAccount: 'service-account-controller',
+  // This controller also publishes the cluster's CA.
+  extraRules: [
+    rule('list watch', 'core', 'namespaces serviceaccounts configmaps'),
+    ...(controllerRoleRules['root-ca-cert-publisher'] ?? [])
+  ],
   startTriggers: [{ resource: resources.namespaces }],
   alsoStarts: [],
   start: scope => new ServiceAccountController(scope)

@@ -26,6 +26,7 @@ import { canDeleteServiceCidr } from './can-delete-service-cidr.js'
 
 export const serviceCidrController: ControllerDefinition = {
   name: 'service-cidr-controller',
+  serviceAccount: 'service-cidrs-controller',
   startTriggers: [{ resource: resources.serviceCIDRs, filter: range => !isIntactDefaultCidr(range) }],
   alsoStarts: [],
   start: scope => new ServiceCidrController(scope)

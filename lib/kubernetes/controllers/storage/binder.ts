@@ -27,6 +27,7 @@ import { planVolume } from './volume-plan.js'
 
 export const volumeBinder: ControllerDefinition = {
   name: 'persistent-volume-binder',
+  queueName: 'claims',
   startTriggers: [{ resource: resources.persistentVolumeClaims }, { resource: resources.persistentVolumes }],
   alsoStarts: [],
   start: scope => new VolumeBinder(scope)

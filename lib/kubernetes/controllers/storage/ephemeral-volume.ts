@@ -10,6 +10,7 @@ import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../
 
 export const ephemeralVolumeController: ControllerDefinition = {
   name: 'ephemeral-volume-controller',
+  queueName: 'ephemeral_volume',
   // Any pod starts this controller, because a pod's metadata does not show its volumes.
   startTriggers: [{ resource: resources.pods }],
   alsoStarts: [],

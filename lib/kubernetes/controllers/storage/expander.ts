@@ -17,6 +17,7 @@ import {
 
 export const volumeExpander: ControllerDefinition = {
   name: 'expand-controller',
+  queueName: 'volume_expand',
   startTriggers: [
     { resource: resources.persistentVolumeClaims, filter: (_claim, deleted, updated) => updated && !deleted }
   ],

@@ -9,6 +9,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type Hold, isNotFound, nameInSentence, type Resource, resources } from '../../client/index.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod, VolumeAttributesClass } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
+import { controllerRoleRules, rule } from '../../roles/index.js'
 import { claimNamesOf, deletionAnnotationOf, isReleasedForDeletion, localVolumeOf } from '../../volumes/index.js'
 import {
   type ControllerDefinition,
@@ -22,6 +23,13 @@ import { claimOfVolume, explainReclaim } from './storage-reasons.js'
 
 export const storageProtectionController: ControllerDefinition = {
   name: 'storage-protection-controller',
+  serviceAccount: 'pvc-protection-controller',
+  // This controller also protects volumes and their classes, and asks nodes to delete the files of released volumes.
+  extraRules: [
+    ...(controllerRoleRules['pv-protection-controller'] ?? []),
+    ...(controllerRoleRules['volumeattributesclass-protection-controller'] ?? []),
+    rule('patch', 'core', 'nodes')
+  ],
   startTriggers: [
     { resource: resources.persistentVolumeClaims, filter: isBeingDeleted },
     { resource: resources.persistentVolumes, filter: isBeingDeleted },

@@ -32,6 +32,7 @@ import { explainReclaim } from './storage-reasons.js'
 
 export const volumeProvisioner: ControllerDefinition = {
   name: 'local-path-provisioner',
+  serviceAccount: 'persistent-volume-binder',
   startTriggers: [{ resource: resources.persistentVolumeClaims }, { resource: resources.persistentVolumes }],
   alsoStarts: [],
   start: scope => new VolumeProvisioner(scope)

@@ -16,6 +16,7 @@ import { isPodTerminal } from '../pods/pod-status-predicates.js'
 
 export const unusedClaimController: ControllerDefinition = {
   name: 'unused-claim-controller',
+  serviceAccount: 'pvc-protection-controller',
   gate: 'PersistentVolumeClaimUnusedSinceTime',
   startTriggers: [{ resource: resources.persistentVolumeClaims }],
   alsoStarts: [],

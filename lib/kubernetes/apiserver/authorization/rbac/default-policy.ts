@@ -3,6 +3,7 @@
 // Until they are written to the store, the apiserver authorizes requests with these in-memory objects (see
 // `role-index.ts`).
 
+import { controllerMetadata } from '../../../controllers/metadata.js'
 import { defaultGates, type Gates } from '../../../feature-gates/index.js'
 import {
   type Binding,
@@ -13,9 +14,8 @@ import {
   type Subject
 } from '../../../kinds/index.js'
 import type { ApiObject } from '../../../object/index.js'
-import { controllerRoleRules } from './controller-roles.js'
+import { controllerRoleRules, enabledRules, type RulesByRole } from '../../../roles/index.js'
 import { aggregatedRoleRules, clusterRoleRules, namespacedRoleRules } from './default-roles.js'
-import { enabledRules, events, type RulesByRole, rule, when } from './rule-builders.js'
 
 export interface RbacPolicy {
   readonly clusterRoles: readonly ClusterRole[]
@@ -75,61 +75,13 @@ const subjects: readonly (readonly [role: string, subjects: readonly Subject[], 
 
 const aggregationLabel = (name: string): string => `rbac.authorization.k8s.io/aggregate-to-${name}`
 
-/** The permissions that kabuki's controllers need in addition to their upstream roles. */
-const kabukiControllerRules: RulesByRole = {
-  // These controllers each replace several upstream ones. The first also maintains Endpoints, and the second also
-  // protects volumes and their classes, and asks nodes to delete the files of released volumes.
-  'endpointslice-controller': controllerRoleRules['endpoint-controller'] ?? [],
-  'pvc-protection-controller': [
-    ...(controllerRoleRules['pv-protection-controller'] ?? []),
-    ...(controllerRoleRules['volumeattributesclass-protection-controller'] ?? []),
-    rule('patch', 'core', 'nodes')
-  ],
-  // Upstream's controllers do not need these rules, because they share the watches of the controller manager, which may
-  // list everything.
-  'node-controller': [rule('list watch', 'coordination.k8s.io', 'leases')],
-  'storage-version-migrator-controller': when(
-    'StorageVersionMigrator',
-    rule('watch', 'storagemigration.k8s.io', 'storageversionmigrations')
-  ),
-  'disruption-controller': [rule('list watch', 'core', 'pods')],
-  // This controller needs its own watches too, and also publishes the cluster's CA.
-  'service-account-controller': [
-    rule('list watch', 'core', 'namespaces serviceaccounts configmaps'),
-    ...(controllerRoleRules['root-ca-cert-publisher'] ?? [])
-  ],
-  // Upstream, the next two controllers are add-ons with their own roles.
-  'networkpolicy-controller': [
-    rule('list watch', 'networking.k8s.io', 'networkpolicies'),
-    rule('list watch', 'core', 'pods namespaces services'),
-    rule('list watch', 'discovery.k8s.io', 'endpointslices')
-  ],
-  'ingress-controller': [
-    rule('list watch', 'networking.k8s.io', 'ingresses ingressclasses'),
-    rule('update', 'networking.k8s.io', 'ingresses/status'),
-    rule('list watch', 'core', 'services secrets'),
-    rule('list watch', 'discovery.k8s.io', 'endpointslices'),
-    events
-  ],
-  // Upstream, this controller shares the watches of the controller manager.
-  'resource-claim-controller': [rule('list watch', 'resource.k8s.io', 'resourceclaimtemplates')],
-  'node-devices-controller': [
-    rule('list watch', 'core', 'nodes'),
-    rule('read create update delete', 'resource.k8s.io', 'resourceslices'),
-    rule('create', 'resource.k8s.io', 'deviceclasses'),
-    events
-  ],
-  // Upstream, this controller is part of a cloud-controller-manager, which has its own roles.
-  'cloud-node-controller': [rule('read patch delete', 'core', 'nodes'), rule('patch', 'core', 'nodes/status'), events],
-  // This controller reads a quota again before it updates the usage.
-  'resourcequota-controller': [rule('get', 'core', 'resourcequotas')]
+/** Returns the rules that the controllers add to each service account. Several controllers can share one. */
+function extraRulesByAccount(): RulesByRole {
+  const controllers = Map.groupBy(controllerMetadata, ({ name, serviceAccount = name }) => serviceAccount)
+  return Object.fromEntries(
+    controllers.entries().map(([name, users]) => [name, users.flatMap(({ extraRules = [] }) => extraRules)])
+  )
 }
-
-/** Whether the service account of this name is bound to a controller's roles. */
-export const hasController = (name: string): boolean =>
-  Object.hasOwn(controllerRoleRules, name) ||
-  Object.hasOwn(kabukiControllerRules, name) ||
-  subjects.some(([, all]) => all.some(subject => subject.kind === 'ServiceAccount' && subject.name === name))
 
 /** Whether a role or binding belongs to a controller. */
 export const isControllerRole = ({ metadata: { name = '' } }: ApiObject): boolean =>
@@ -138,9 +90,7 @@ export const isControllerRole = ({ metadata: { name = '' } }: ApiObject): boolea
 const policyCache = new WeakMap<Gates, RbacPolicy>()
 
 export function defaultPolicy(gates = defaultGates): RbacPolicy {
-  const policy = policyCache.get(gates) ?? makePolicy(gates)
-  policyCache.set(gates, policy)
-  return policy
+  return policyCache.getOrInsertComputed(gates, makePolicy)
 }
 
 /**
@@ -170,7 +120,7 @@ function makePolicy(gates: Gates): RbacPolicy {
   const controllers = rolesOf(controllerRoleRules).map(
     ([name, rules]) => [`${controllerPrefix}${name}`, rules, account(name)] as const
   )
-  const kabukiRoles = rolesOf(kabukiControllerRules).map(
+  const kabukiRoles = rolesOf(extraRulesByAccount()).map(
     ([name, rules]) => [`${kabukiPrefix}${name}`, rules, account(name)] as const
   )
   return {

@@ -1,7 +1,7 @@
 // Lists upstream's default ClusterRoles and Roles (plugin/pkg/auth/authorizer/rbac/bootstrappolicy: policy.go,
-// namespace_policy.go). The controllers' roles are in `controller-roles.ts`.
+// namespace_policy.go). The controllers' roles are in `lib/kubernetes/roles`.
 
-import { before, events, type GatedRule, paths, type RulesByRole, rule, when } from './rule-builders.js'
+import { before, events, type GatedRule, paths, type RulesByRole, rule, when } from '../../../roles/index.js'
 
 const health = '/healthz /livez /readyz'
 const certificates = 'certificates.k8s.io'

@@ -1,7 +1,7 @@
 // Provides a compact notation for the default roles, with one call per rule and space-separated lists.
 
-import type { Feature, Gates } from '../../../feature-gates/index.js'
-import type { PolicyRule } from '../../../kinds/index.js'
+import type { Feature, Gates } from '../feature-gates/index.js'
+import type { PolicyRule } from '../kinds/index.js'
 
 /** A rule, and the feature that a cluster must have, or lack, for its role to contain it. */
 export type GatedRule = PolicyRule & { readonly gate?: Feature; readonly unless?: Feature }
