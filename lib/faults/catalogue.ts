@@ -2,7 +2,7 @@
 // add one file in kinds/ and one line here.
 
 import type { FaultBase } from './fault.js'
-import type { FaultKind } from './fault-kind-definition.js'
+import type { FaultKind, FaultTrait } from './fault-kind-definition.js'
 import { api } from './kinds/api.js'
 import { drift } from './kinds/clock-drift.js'
 import { jump } from './kinds/clock-jump.js'
@@ -87,3 +87,6 @@ export const findFaultKind = (name: unknown): FaultKind<FaultName> | undefined =
 
 export const faultKindOf = ({ action }: Pick<Fault, 'action'>): FaultKind<FaultName> =>
   findFaultKind(action) as FaultKind<FaultName>
+
+export const hasTrait = ({ action }: { readonly action: string }, trait: FaultTrait): boolean =>
+  findFaultKind(action)?.traits?.includes(trait) === true

@@ -102,7 +102,7 @@ function leadersAmong(components: readonly ComponentInfo[], names: ReadonlySet<s
 }
 
 const killedPodsOf = (actions: readonly HostAction[]): string[] =>
-  actions.flatMap(action => (action.act === 'killPod' ? [`pod/${action.pod.namespace}/${action.pod.name}`] : []))
+  actions.flatMap(action => (action.act === 'run' ? (action.killedPod ?? []) : []))
 
 function targetsOf({ parts, machines, held, ways, sides }: AffectedTargets): string[] {
   if (ways.length > 0) return ways.length <= linksMax ? [...ways] : sides[0].map(machine => `${machine}>*`)

@@ -1,11 +1,11 @@
-// The type of a catalogue entry. An entry declares a fault and describes its effects as data, which the hosts then
-// apply.
+// The type of a catalogue entry. An entry holds all that is special about a kind of fault: its targets and options, its
+// start, its lasting effects, its end and its result. The injector and the hosts know no kind by name.
 
 import type { FaultConditions } from './combined-fault-effects.js'
 import type { PlacedComponent } from './down-and-paused-actors.js'
 import type { FaultBase } from './fault.js'
 import type { FaultMiss } from './fault-misses.js'
-import type { HostAction } from './injector-backend-interface.js'
+import type { FaultCounts, HostAction } from './injector-backend-interface.js'
 import type { FaultOption } from './options.js'
 import type { FaultTopology, PodInfo } from './targets/topology.js'
 
@@ -24,11 +24,25 @@ export type TargetType =
   | 'pod'
   | 'future pod' // Like `'pod'`, but no matching pod has to exist yet.
 
+/** What the code that ends, plans or judges faults needs to know of a kind. */
+export type FaultTrait =
+  | 'outage' // Clients lose the target, so an experiment can expect a failover.
+  | 'diagnosed' // An experiment explains failed calls by the loss of the target.
+  | 'silencing' // A node stops renewing its Lease, so random plans may move the clock past its grace period.
+  | 'freezing' // The target's pods keep their connections, and only their kubelet can make them continue.
+  | 'permanent' // `resume` ends the fault only if it names the machine.
+  | 'delaying' // Real pods need a tunnel, in which their packets are held back.
+  | 'rule' // The fault is an API rule, whose requests `release` lets go.
+  | 'noun' // Its name can stand in a phrase such as "the kill of worker-1".
+
 export interface FaultKind<Name extends string = string, Options = object> {
   /** The fault's `action`, which is also the name of its command. */
   readonly name: Name
   readonly summary: string
   readonly targetType: TargetType
+  readonly traits?: readonly FaultTrait[]
+  /** The most faults of this kind that can be active together. */
+  readonly activeMax?: number
   /** An additional element of `targets` that must be one of the given choices. */
   readonly extraArgument?: { readonly name: string; readonly choices: readonly string[] }
   readonly options: { readonly [Field in keyof Options]-?: FaultOption }
@@ -71,11 +85,18 @@ export interface FaultKind<Name extends string = string, Options = object> {
   heldComponents?(resolved: ResolvedFault<Options>, topology: FaultTopology): readonly string[] | undefined
   /** Returns the time after which the fault ends. The default is `forMs`. */
   endsAfterMs?(fault: FaultBase & Options): number | undefined
+  /** Returns what the host does once, to start the fault. */
   actions?(resolved: ResolvedFault<Options>, topology: FaultTopology): readonly HostAction[]
   /**
    * Returns the message that the command prints. The default is `descriptions`, the host's descriptions of the actions.
    */
   resultMessage?(resolved: ResolvedFault<Options>, descriptions: readonly string[]): string
+  /** Returns the targets after one of the fault's machines has shut down. The duration counts from then. */
+  afterPowerOff?(hit: AffectedTargets, machine: string, topology: FaultTopology): AffectedTargets
+  /** Returns a description of the counts, to replace one such as `fired 3 times`. */
+  formatCounts?(counts: FaultCounts): string | undefined
+  /** Returns the counts that change as the fault ends. If there are any, the counts are still updated afterwards. */
+  countsAtEnd?(counts: FaultCounts): FaultCounts | undefined
   /** Returns the text for the dashboard, such as `You cut worker-1 off from all others`. */
   sentence(fault: FaultBase & Options): string
   readonly random?: RandomFaultOptions
@@ -87,6 +108,8 @@ interface RandomFaultOptions {
   readonly options?: readonly object[]
   /** The fault is generated, and offered by the dashboard, only for machines that run this component. */
   readonly role?: 'store'
+  /** The fault is generated only for the machines whose data may be lost, if the caller names them. */
+  readonly destroysData?: true
   /** The fault is generated only for actors with these roles. */
   readonly roles?: readonly string[]
   /** The fault is generated only if it is requested by name, as when it destroys data. */

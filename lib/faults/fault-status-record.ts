@@ -1,16 +1,14 @@
 // The record in which a fault is listed and reported, both while it is active and after it has ended.
 
-import type { FloodResults } from '../kubernetes/flood/index.js'
 import { type Fault, faultKindOf } from './catalogue.js'
 import type { FaultMiss } from './fault-misses.js'
 import type { OwnerRecord } from './fault-owners.js'
 import type { ActiveFault } from './fault-set.js'
-import { formatFloodResults } from './flood-results.js'
 import { describeFault, formatFault } from './format-fault.js'
-import type { FaultHitCounts } from './injector-backend-interface.js'
+import type { FaultCounts, FaultHitCounts } from './injector-backend-interface.js'
 import { affectedNames, formatNames } from './message-formatting.js'
 
-export interface FaultRecord {
+export interface FaultRecord extends FaultCounts {
   readonly id: string
   readonly fault: Fault
   /** Identifies the run of an experiment that injected the fault, if one did. */
@@ -29,14 +27,6 @@ export interface FaultRecord {
   readonly sinceMs: number
   readonly untilMs?: number
   readonly endedMs?: number
-  /** How often the fault has fired. Present for API rules and floods. */
-  readonly hits?: number
-  /** How many requests and watches the rule is currently holding. */
-  readonly held?: number
-  /** How many watches missed an event because of the rule. Absent if none did. */
-  readonly missed?: number
-  /** What became of a flood's requests. */
-  readonly flood?: FloodResults
 }
 
 export interface FaultList {
@@ -70,15 +60,13 @@ export function faultRecordOf(
   }
 }
 
-/** Returns text such as `never fired` or `fired 3 times`, or the results of a flood. */
-export function formatHits({ hits, flood }: Pick<FaultRecord, 'hits' | 'flood'>): string | undefined {
-  if (flood !== undefined) return formatFloodResults(flood)
-  if (hits === undefined) return undefined
-  return hits === 0 ? 'never fired' : `fired ${hits === 1 ? 'once' : `${hits} times`}`
+/** Returns text such as `never fired` or `fired 3 times`, which starts with `subject`, or the kind's own. */
+export function formatHits(record: FaultRecord, subject = ''): string | undefined {
+  const { fault, hits } = record
+  const ownText = faultKindOf(fault).formatCounts?.(record)
+  if (ownText !== undefined || hits === undefined) return ownText
+  return hits === 0 ? `${subject}never fired` : `${subject}fired ${hits === 1 ? 'once' : `${hits} times`}`
 }
 
 /** Returns the same as a clause, such as `it never fired`. */
-export function describeHits(record: Pick<FaultRecord, 'hits' | 'flood'>): string | undefined {
-  const text = formatHits(record)
-  return text === undefined || record.flood !== undefined ? text : `it ${text}`
-}
+export const describeHits = (record: FaultRecord): string | undefined => formatHits(record, 'it ')

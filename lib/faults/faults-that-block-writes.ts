@@ -2,7 +2,7 @@
 
 import type { ApiRule } from '../kubernetes/apiserver/index.js'
 import { machineOf } from '../runtime/actor/index.js'
-import { faultKindOf } from './catalogue.js'
+import { faultKindOf, hasTrait } from './catalogue.js'
 import type { PlacedComponent } from './down-and-paused-actors.js'
 import type { FaultRecord } from './fault-status-record.js'
 
@@ -46,7 +46,7 @@ export function affectsWritePath(
   components: readonly (PlacedComponent & { readonly actor: string })[],
   rules: readonly ApiRule[]
 ): boolean {
-  if (fault.action === 'api') return writeDelayMs(rules.filter(rule => rule.id === id)) > 0
+  if (hasTrait(fault, 'rule')) return writeDelayMs(rules.filter(rule => rule.id === id)) > 0
   if (targets.length === 0) return true
   const writePath = components
     .filter(({ actor }) => writeActors.includes(actor))

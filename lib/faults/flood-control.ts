@@ -1,11 +1,10 @@
-// Tells the flooder actor which floods are active, and reads their results. Both hosts run these flows. The actor
+// Tells the flooder actor which floods are active, and reads their results. Both hosts use this. The actor
 // starts with the first flood, so a cluster without floods gets no message from here.
 
-import type { FlooderProtocol, FloodPlan, FloodResults } from '../kubernetes/flood/index.js'
-import { flooderActor } from '../kubernetes/names/index.js'
-import { type ActorInspection, ask, type Flow, type Ref, sleep } from '../runtime/actor/index.js'
+import type { FloodPlan, FloodResults } from '../kubernetes/flood/index.js'
+import { flooderActor as flooder } from '../kubernetes/names/index.js'
+import { type ActorInspection, ask, type Flow, type Ref } from '../runtime/actor/index.js'
 import type { FaultConditions } from './combined-fault-effects.js'
-import { FaultError } from './fault.js'
 import type { FaultHitCounts } from './injector-backend-interface.js'
 
 interface Supervisor {
@@ -18,12 +17,8 @@ interface Supervisor {
   setFaults(child: { readonly address: string; readonly faults: FloodPlan }): void
 }
 
-const flooder = flooderActor as Ref<FlooderProtocol>
 const supervisor = 'root/root' as Ref<Supervisor>
-const floodsMax = 16
 const replyTimeoutMs = 5_000
-const startTimeoutMs = 30_000
-const startPollMs = 1
 
 export class FloodControl {
   readonly address: string = flooder
@@ -34,10 +29,6 @@ export class FloodControl {
   /** With `sharesThread`, the clients on the nodes run in the flooder's thread. */
   constructor({ sharesThread }: { readonly sharesThread: boolean }) {
     this.#sharesThread = sharesThread
-  }
-
-  get rejection(): string | undefined {
-    return this.#plan.floods.length < floodsMax ? undefined : `${floodsMax} floods are active: heal one first`
   }
 
   /** Returns the flow that applies the conditions, or undefined if they change nothing for any flood. */
@@ -53,19 +44,6 @@ export class FloodControl {
     const args = { sharesThread: this.#sharesThread }
     yield* ask(supervisor, replyTimeoutMs, 'setFaults', { address: flooder, faults: this.#plan })
     yield* ask(supervisor, replyTimeoutMs, 'add', { address: flooder, actor: 'flooder', args, thread: flooder })
-  }
-
-  /** Returns an error if the flood cannot start. */
-  *awaitStart(id: string): Flow<string | FaultError> {
-    for (let waitedMs = 0; this.#plan.floods.some(flood => flood.id === id); waitedMs += startPollMs) {
-      const reply = yield* ask(flooder, startTimeoutMs, 'awaitStart', { id })
-      if (reply.ok && reply.value.problem === undefined) break
-      if (reply.ok) return new FaultError(reply.value.problem as string, ['request'])
-      if (!reply.error.definite || waitedMs > startTimeoutMs)
-        return new FaultError(`${flooder} does not respond: \`kabuki status --all\` shows its state`)
-      yield* sleep('monotonic', startPollMs)
-    }
-    return `${id} has started`
   }
 
   /** Takes an inspection of the flooder. Without one, the results are those that it reported last. */

@@ -1,7 +1,7 @@
 // Works out what `heal`, `resume` and `release` do, given the active faults.
 
 import { machineOf } from '../runtime/actor/index.js'
-import { type Fault, faultKindOf } from './catalogue.js'
+import { catalogue, type Fault, faultKindOf, hasTrait } from './catalogue.js'
 import { type ComponentConditions, ownerOf } from './down-and-paused-actors.js'
 import { FaultError } from './fault.js'
 import { type AffectedTargets, noTargets } from './fault-kind-definition.js'
@@ -44,7 +44,7 @@ export function planHealingWithoutTopology(
   if (first === undefined && action === 'resume')
     return {
       ...emptyPlan,
-      faultsToEnd: activeFaults.filter(active => active.holdsComponents && !isTermination(active)),
+      faultsToEnd: activeFaults.filter(active => active.holdsComponents && !hasTrait(active.fault, 'permanent')),
       message: 'resumed everything'
     }
   if (first === undefined)
@@ -100,12 +100,14 @@ export function planHealingWithTopology(
       `no active fault names both ${targets.join(' and ')}: heal one of them, or a fault by its id`,
       ['targets']
     )
+  // A fault on components has no units to heal, so it ends completely.
+  const onComponents = activeFaults.filter(
+    active => !active.holdsComponents && active.hit.parts.some(({ name }) => isHealed(machineOf(name)))
+  )
   return {
     ...emptyPlan,
     hit,
-    faultsToEnd: [...rulesOf(activeFaults), ...floodsOf(activeFaults)].filter(
-      active => others.length === 0 && active.hit.parts.some(({ name }) => firstSet.has(machineOf(name)))
-    ),
+    faultsToEnd: catalogue.flatMap(({ name }) => onComponents.filter(({ fault }) => fault.action === name)),
     remainingOf: removeUnits(healed),
     message: `healed ${formatSides(hit).join(' and ')}`
   }
@@ -138,14 +140,11 @@ function planResume(
     hit,
     remainingOf: active =>
       active.holdsComponents
-        ? withoutComponents(active.hit, isTermination(active) ? wholeMachines : names)
+        ? withoutComponents(active.hit, hasTrait(active.fault, 'permanent') ? wholeMachines : names)
         : active.hit,
     message: formatLines(hit.parts.map(({ kind, name }) => `resumed ${kind} ${name}`))
   }
 }
-
-/** A terminated machine is only resumed if it is named explicitly. */
-const isTermination = ({ fault }: ActiveFault): boolean => fault.action === 'terminate'
 
 function removeUnits(units: readonly string[]): (active: ActiveFault) => AffectedTargets {
   const healed = new Set(units)
@@ -158,14 +157,8 @@ const planEnding = (faultsToEnd: readonly ActiveFault[]): HealingPlan => ({
   hit: faultsToEnd[0]?.hit ?? noTargets
 })
 
-const rulesOf = (activeFaults: readonly ActiveFault[]): ActiveFault[] =>
-  activeFaults.filter(({ fault }) => fault.action === 'api')
-
-const floodsOf = (activeFaults: readonly ActiveFault[]): ActiveFault[] =>
-  activeFaults.filter(({ fault }) => fault.action === 'flood')
-
 function planRelease(rule: string | undefined, activeFaults: readonly ActiveFault[]): HealingPlan {
-  const ids = rulesOf(activeFaults).map(({ id }) => id)
+  const ids = activeFaults.filter(({ fault }) => hasTrait(fault, 'rule')).map(({ id }) => id)
   if (rule === undefined || ids.includes(rule)) return { ...emptyPlan, actions: [{ act: 'letGo', rule }] }
   throw new FaultError(
     `no active API rule has the id ${rule}${ids.length === 0 ? '' : `: the active rules are ${formatNames(ids)}`}`,
@@ -202,7 +195,7 @@ function affectedPods(hit: AffectedTargets, currentPods: readonly PodInfo[]): Po
 }
 
 export const pausedPods = (activeFaults: readonly ActiveFault[]): PodInfo[] =>
-  activeFaults.flatMap(({ fault, hit }) => (fault.action === 'pause' ? hit.pods : []))
+  activeFaults.flatMap(({ fault, hit }) => (hasTrait(fault, 'freezing') ? hit.pods : []))
 
 /** Warns about resumed pods that stay frozen because their kubelet is down or paused. */
 export function resumeWarnings(

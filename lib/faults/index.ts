@@ -4,7 +4,15 @@
 export type { FloodResults } from '../kubernetes/flood/index.js'
 export { apiserversOf, RuleCounter, ruleCounterAddress } from './api-rule-counter.js'
 export { awaitResult, type DeferredResult, type FaultSteps, type HostResult } from './await-results-in-generators.js'
-export { catalogue, type Fault, type FaultName, faultKindOf, findFaultKind, type OptionsOf } from './catalogue.js'
+export {
+  catalogue,
+  type Fault,
+  type FaultName,
+  faultKindOf,
+  findFaultKind,
+  hasTrait,
+  type OptionsOf
+} from './catalogue.js'
 export { emptyConditions, type FaultConditions } from './combined-fault-effects.js'
 export {
   addEffect,
@@ -34,10 +42,8 @@ export {
   type FaultHost,
   type HostAction,
   needsRunningTarget,
-  type PodAction,
   restartMsMax
 } from './injector-backend-interface.js'
-export { performOnPod } from './kill-or-pause-pod.js'
 export { volumeConditionOf } from './kinds/disk-faults.js'
 export { downtimeMsOf } from './kinds/kill.js'
 export { podMatcher, routeBetween, type TrafficPeer } from './link-fault-effects.js'

@@ -1,10 +1,11 @@
 // The interface that a cluster, on threads or in the simulator, implements for the injector.
 
 import type { FloodResults } from '../kubernetes/flood/index.js'
+import type { Flow } from '../runtime/actor/index.js'
 import type { ActionEntry, FaultEntry } from '../runtime/trace/index.js'
 import type { FaultSteps, HostResult } from './await-results-in-generators.js'
 import type { FaultConditions } from './combined-fault-effects.js'
-import type { FaultBase } from './fault.js'
+import type { FaultBase, FaultError } from './fault.js'
 import type { FaultTopology, TopologyQuery } from './targets/topology.js'
 
 /** A one-time action at the start of a fault. Lasting effects are conditions instead. */
@@ -19,7 +20,13 @@ export type HostAction =
     }
   /** Begins the graceful shutdown of the target, which the conditions keep down afterwards. */
   | { readonly act: 'stop'; readonly target: string }
-  | PodAction
+  /** Runs a flow that can call any actor. It returns a description of what was done, or an error. */
+  | {
+      readonly act: 'run'
+      readonly flow: (faultId: string, conditions: () => FaultConditions) => Flow<string | FaultError>
+      /** The pod whose containers the flow kills, as `pod/NAMESPACE/NAME`. */
+      readonly killedPod?: string
+    }
   /** Corrupts the data that a store member has saved. The options are only set if `corruptsAnyStoreFile` is. */
   | {
       readonly act: 'corrupt'
@@ -35,8 +42,6 @@ export type HostAction =
       readonly bits: number | undefined
       readonly truncate: boolean | undefined
     }
-  /** Waits until the flood that the conditions describe sends requests. It fails if the flood has no objects. */
-  | { readonly act: 'flood' }
   /** Releases the requests that this API rule holds, or that all rules hold. */
   | { readonly act: 'letGo'; readonly rule: string | undefined }
   /**
@@ -46,16 +51,6 @@ export type HostAction =
   | { readonly act: 'pause'; readonly target: string }
   /** Kills the machine and removes its instance. */
   | { readonly act: 'terminate'; readonly machine: string; readonly forMs?: number | undefined }
-
-/**
- * `killPod` makes the node's kubelet send SIGKILL to the containers. `pausePod` waits until the kubelet has paused
- * them.
- */
-export interface PodAction {
-  readonly act: 'killPod' | 'pausePod'
-  readonly node: string
-  readonly pod: { readonly namespace: string; readonly name: string; readonly container?: string }
-}
 
 /** How long an action waits for a target that is restarting. */
 export const restartMsMax = 10_000
@@ -113,13 +108,16 @@ export interface FaultHost {
   record?(entry: FaultEntry | ActionEntry): void
 }
 
-/**
- * For each fault ID, how often the fault has fired, how many requests it currently holds, and how many watches missed
- * an event because of it.
- */
-export type FaultHitCounts = Readonly<
-  Record<
-    string,
-    { readonly hits: number; readonly held?: number; readonly missed?: number; readonly flood?: FloodResults }
-  >
->
+export interface FaultCounts {
+  /** How often the fault has fired. Present for API rules and floods. */
+  readonly hits?: number
+  /** How many requests and watches the rule is currently holding. */
+  readonly held?: number
+  /** How many watches missed an event because of the rule. Absent if none did. */
+  readonly missed?: number
+  /** What became of a flood's requests. */
+  readonly flood?: FloodResults
+}
+
+/** The counts of each fault, by its ID. */
+export type FaultHitCounts = Readonly<Record<string, FaultCounts>>

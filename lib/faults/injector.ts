@@ -5,7 +5,6 @@
 // A rejected fault has no effect. `heal --all` ends every fault, even one that is still starting, without querying the
 // cluster. A caller that names an owner lists and ends only the faults of that owner.
 
-import { machineOf } from '../runtime/actor/index.js'
 import { awaitAll, awaitResult, type FaultSteps } from './await-results-in-generators.js'
 import { type Fault, faultKindOf, findFaultKind } from './catalogue.js'
 import type { FaultConditions } from './combined-fault-effects.js'
@@ -99,8 +98,8 @@ export class Injector {
   }
 
   *list(owner?: string): FaultSteps<FaultList> {
-    const hits = yield* this.#hitsOf([...this.#faults.all, ...this.#ended.filter(({ flood }) => flood !== undefined)])
-    this.#updateEndedFloods(hits)
+    const hits = yield* this.#hitsOf([...this.#faults.all, ...this.#ended.filter(isStillCounted)])
+    this.#updateEndedCounts(hits)
     const faults = faultsOf(this.#faults.all, owner).filter(active => !this.#starting.has(active))
     const record = owner === undefined ? undefined : this.#owners.get(owner)
     return {
@@ -137,26 +136,21 @@ export class Injector {
     return { id: fault.id ?? '', fault, hit }
   }
 
-  /**
-   * The host calls this when a machine that is shutting down has terminated its pods or components. The duration of
-   * each `shutdown` fault counts from this moment.
-   */
+  /** The host calls this when a machine that is shutting down has terminated its pods or components. */
   *powerOff(machine: string): FaultSteps<void> {
-    const { parts } = yield* awaitResult(this.#host.topology({ pods: false }))
-    const faults = this.#faults.all.filter(
-      ({ fault, hit }) => fault.action === 'shutdown' && hit.machines.includes(machine)
-    )
-    const [cause] = faults
-    if (cause === undefined) return
-    for (const active of faults) {
-      const { hit, fault } = active
-      const machines = hit.machines.filter(name => name !== machine)
-      const held = [...hit.held.filter(({ address }) => machineOf(address) !== machine), ...actorsIn([machine], parts)]
-      active.hit = { ...hit, machines, held, parts: [...hit.parts, { kind: 'machine', name: machine }] }
+    const topology = yield* awaitResult(this.#host.topology({ pods: false }))
+    let cause: ActiveFault | undefined
+    for (const active of this.#faults.all.filter(({ hit }) => hit.machines.includes(machine))) {
+      const { fault } = active
+      const hit = faultKindOf(fault).afterPowerOff?.(active.hit, machine, topology)
+      if (hit === undefined) continue
+      cause ??= active
+      active.hit = hit
       const remainingOf = (other: ActiveFault): AffectedTargets =>
         other === active ? withoutComponents(active.hit, new Set([machine])) : other.hit
       if (fault.forMs !== undefined) this.#host.after(fault.forMs, () => this.#end([], remainingOf))
     }
+    if (cause === undefined) return
     yield* this.#applyConditions()
     yield* this.#perform([{ act: 'kill', target: machine, power: false, stayDown: true }], cause)
   }
@@ -225,6 +219,8 @@ export class Injector {
     const resolved = { id: fault.id ?? '', fault, hit: resolveTargets(kind, { seed: this.#count, ...fault }, topology) }
     const rejection = kind.rejection?.(resolved, topology)
     if (rejection !== undefined) throw new FaultError(rejection)
+    if (this.#faults.all.filter(active => active.fault.action === kind.name).length >= (kind.activeMax ?? Infinity))
+      throw new FaultError(`${kind.activeMax} ${kind.name}s are active: heal one first`, ['targets', 0])
     const actions = kind.actions?.(resolved, topology) ?? []
     yield* this.#validateActions(actions)
     const staysActive = kind.staysActive?.(resolved) ?? true
@@ -290,10 +286,8 @@ export class Injector {
       others.length === 0
         ? ''
         : `\nalso active on this target: ${formatNames(others)}; an effect lasts until its last fault ends`
-    const [descriptions, files] = [
-      reports.map(({ description }) => description),
-      reports.flatMap(report => report.files)
-    ]
+    const descriptions = reports.map(({ description }) => description)
+    const files = reports.flatMap(report => report.files)
     const message = kind.resultMessage?.({ id, fault, hit }, descriptions) ?? formatLines(descriptions)
     return { ...toInjectionResult(record, message + overlapNote), ...(files.length > 0 && { files }) }
   }
@@ -419,22 +413,17 @@ export class Injector {
     this.#timers.get(active)?.()
     this.#timers.delete(active)
     const last = faultRecordOf(active, hits)
-    // The end of a flood closes its watches.
-    const record = {
-      ...last,
-      ...(last.flood && { flood: { ...last.flood, watching: 0 } }),
-      endedMs: this.#host.nowMs()
-    }
+    const record = { ...last, ...faultKindOf(active.fault).countsAtEnd?.(last), endedMs: this.#host.nowMs() }
     if (this.#ended.push(record) > endedMax) this.#ended.shift()
     this.#emit('ended', record)
     return record
   }
 
-  /** A flood's last requests finish after its end. If its ID is used again, its record stays as it is. */
-  #updateEndedFloods(hits: FaultHitCounts): void {
+  /** If the ID of an ended fault is used again, its record stays as it is. */
+  #updateEndedCounts(hits: FaultHitCounts): void {
     for (const [index, record] of this.#ended.entries()) {
-      const { id, flood } = record
-      if (flood === undefined || this.#faults.get(id) !== undefined) continue
+      const { id } = record
+      if (!isStillCounted(record) || this.#faults.get(id) !== undefined) continue
       if (this.#ended.findLast(other => other.id === id) === record) this.#ended[index] = { ...record, ...hits[id] }
     }
   }
@@ -449,6 +438,8 @@ export class Injector {
     for (const listener of this.#listeners) listener({ type, record })
   }
 }
+
+const isStillCounted = (record: FaultRecord): boolean => faultKindOf(record.fault).countsAtEnd?.(record) !== undefined
 
 const toInjectionResult = ({ id, targets, misses, warnings }: FaultRecord, done: string): Injected =>
   warnings === undefined

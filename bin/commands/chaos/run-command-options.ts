@@ -6,7 +6,7 @@ import { readFaultNames } from '../../../lib/faults/index.js'
 import { parseQuantity } from '../../../lib/kubernetes/object/index.js'
 import { parseDuration } from '../../../lib/runtime/std/index.js'
 import { readProbeFlag } from '../../../lib/tools/chaos/experiment/index.js'
-import { holdsManifests, type LiveProbe, liveFaultKinds } from '../../../lib/tools/chaos/runner/index.js'
+import { holdsManifests, isOptIn, type LiveProbe, liveFaultKinds } from '../../../lib/tools/chaos/runner/index.js'
 import { type Scenario, scenarios } from '../../../lib/tools/chaos/scenarios/index.js'
 import { dataDirOption, durationOption, integerParser, outputOption, parseFilePath } from '../../arguments.js'
 import { writeError } from '../../output.js'
@@ -139,7 +139,7 @@ export const define = (command: Command): void =>
     .option('--no-check', 'send no API requests, and check only your workloads and probes')
     .option(
       '--faults <list>',
-      `comma-separated faults to inject: ${liveFaultKinds.join(', ')}; default: all but terminate and flood`,
+      `comma-separated faults to inject: ${liveFaultKinds.join(', ')}; default: all but ${liveFaultKinds.filter(isOptIn).join(' and ')}`,
       parseFaultKinds
     )
     .optionsGroup('Manifests and experiments:')

@@ -68,6 +68,7 @@ export const api: FaultKind<'api', ApiFaultOptions> = {
   name: 'api',
   summary: 'fail, lose, delay or hold the requests or watches of one client',
   targetType: 'part or nothing',
+  traits: ['rule'],
   countsHits: true,
   supportsExternalNodes: true,
   options: {

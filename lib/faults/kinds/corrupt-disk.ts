@@ -41,7 +41,7 @@ export const corruptDisk: FaultKind<'corrupt-disk', CorruptOptions> = {
     },
     truncate: { type: 'flag', flag: 'truncate', help: 'truncate the files instead of flipping bits' }
   },
-  random: { role: 'store' },
+  random: { role: 'store', destroysData: true },
   check({ truncate, bits }) {
     if (truncate === true && bits !== undefined)
       throw new FaultError('--truncate flips no bits: remove --bits or --truncate', ['bits'])

@@ -16,6 +16,7 @@ export const crash: FaultKind<'crash', ContainerFilter & { readonly exitCode: nu
   name: 'crash',
   summary: 'make the containers of pods exit whenever they start',
   targetType: 'pod',
+  traits: ['diagnosed', 'noun'],
   options: {
     container,
     exitCode: {

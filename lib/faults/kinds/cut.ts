@@ -10,6 +10,7 @@ export const cut: FaultKind<'cut', { readonly oneWay?: boolean }> = {
   name: 'cut',
   summary: 'cut off machines or pods, so that new connections fail',
   targetType: 'link',
+  traits: ['outage', 'diagnosed', 'silencing'],
   supportsExternalNodes: true,
   options: { oneWay },
   misses: linkMisses,

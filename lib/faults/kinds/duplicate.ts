@@ -7,5 +7,6 @@ import { probabilisticLinkFault, type ShareOptions } from './link-options.js'
 export const duplicate: FaultKind<'duplicate', ShareOptions> = {
   name: 'duplicate',
   summary: 'deliver some of the messages of machines or pods twice',
+  traits: ['delaying'],
   ...probabilisticLinkFault('duplicate', 'duplicated')
 }

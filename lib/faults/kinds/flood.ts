@@ -1,10 +1,13 @@
 // The `flood` fault sends requests to the API at a fixed rate, whether or not they are answered.
 
-import type { FloodSpec, FloodVerb } from '../../kubernetes/flood/index.js'
-import { type KindNames, kabukiGroup, names } from '../../kubernetes/names/index.js'
+import type { FlooderProtocol, FloodSpec, FloodVerb } from '../../kubernetes/flood/index.js'
+import { flooderActor, type KindNames, kabukiGroup, names } from '../../kubernetes/names/index.js'
 import { parseLabelSelector } from '../../kubernetes/object/index.js'
+import { ask, type Flow, type Ref, sleep } from '../../runtime/actor/index.js'
+import type { FaultConditions } from '../combined-fault-effects.js'
 import { type FaultBase, FaultError } from '../fault.js'
 import type { FaultKind } from '../fault-kind-definition.js'
+import { formatFloodResults } from '../flood-results.js'
 import { formatNames, formatUntil } from '../message-formatting.js'
 
 export interface FloodOptions {
@@ -32,6 +35,8 @@ const retriesMax = 100
 const waitMsMax = 600_000
 const sizeBytesMax = 1_000_000
 const timeoutMsDefault = 10_000
+const startTimeoutMs = 30_000
+const startPollMs = 1
 const sizeBytesDefault = 100
 /** The default FlowSchemas put such a service account in the priority level workload-low. */
 const userDefault = 'system:serviceaccount:default:flood'
@@ -43,6 +48,7 @@ export const flood: FaultKind<'flood', FloodOptions> = {
   name: 'flood',
   summary: 'send requests to the API at a fixed rate, answered or not',
   targetType: 'apiserver',
+  activeMax: 16,
   countsHits: true,
   options: {
     request: {
@@ -130,13 +136,29 @@ export const flood: FaultKind<'flood', FloodOptions> = {
       backoffMs: fault.backoffMs || undefined
     })
   },
-  actions: () => [{ act: 'flood' }],
+  actions: () => [{ act: 'run', flow: awaitStart }],
   resultMessage(resolved) {
     const servers = formatNames(resolved.hit.parts.map(({ name }) => name))
     return `${resolved.id}: flooding ${servers} with ${describeLoad(resolved.fault)}, ${formatUntil(resolved)}`
   },
+  formatCounts: ({ flood }) => flood && formatFloodResults(flood),
+  // The end closes the watches, and the last requests finish after it.
+  countsAtEnd: ({ flood }) => flood && { flood: { ...flood, watching: 0 } },
   sentence: fault => `You flood ${fault.targets[0]} with ${describeLoad(fault)}`,
   random: { roles: ['apiserver'], options: [{ request: 'list pods', rate: 20 }], isOptIn: true }
+}
+
+/** Waits until the flood sends requests. It fails if the flood has no objects. */
+function* awaitStart(id: string, conditions: () => FaultConditions): Flow<string | FaultError> {
+  for (let waitedMs = 0; conditions().floods.some(flood => flood.id === id); waitedMs += startPollMs) {
+    const reply = yield* ask(flooderActor as Ref<FlooderProtocol>, startTimeoutMs, 'awaitStart', { id })
+    if (reply.ok && reply.value.problem === undefined) break
+    if (reply.ok) return new FaultError(reply.value.problem as string, ['request'])
+    if (!reply.error.definite || waitedMs > startTimeoutMs)
+      return new FaultError(`${flooderActor} does not respond: \`kabuki status --all\` shows its state`)
+    yield* sleep('monotonic', startPollMs)
+  }
+  return `${id} has started`
 }
 
 function describeLoad({ request, rate, watchers, user, fromNodes }: FloodFault): string {

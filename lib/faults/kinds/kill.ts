@@ -2,21 +2,27 @@
 // For a pod, the running containers get SIGKILL. The kubelet restarts them, so a kill with a duration also kills each
 // new container.
 
-import { machineOf } from '../../runtime/actor/index.js'
+import { ask, type Flow, machineOf } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import { actorsIn, addEffect } from '../down-and-paused-actors.js'
+import { FaultError } from '../fault.js'
 import type { FaultKind, ResolvedFault } from '../fault-kind-definition.js'
 import { type FaultMiss, podMisses, realContainerMisses, runtimeMisses } from '../fault-misses.js'
 import type { HostAction } from '../injector-backend-interface.js'
 import { formatLines } from '../message-formatting.js'
-import type { FaultTopology } from '../targets/topology.js'
+import { podKeyOf } from '../targets/pods.js'
+import type { FaultTopology, PodInfo } from '../targets/topology.js'
 import {
   addPodConditions,
   type ContainerFilter,
   container,
   containerMisses,
   containerOptionRejection,
+  containersIn,
   describePodTargets,
+  formatPodTarget,
+  kubeletOf,
+  kubeletTimeoutMs,
   notRunningRejection,
   podsRejection,
   runningPodsOf,
@@ -36,6 +42,7 @@ export const kill: FaultKind<'kill', KillOptions> = {
   name: 'kill',
   summary: 'kill the target; its supervisor or kubelet restarts it',
   targetType: 'part or pod',
+  traits: ['outage', 'diagnosed', 'silencing', 'noun'],
   options: {
     stayDown: { type: 'flag', flag: 'stay-down', help: 'keep it down until `chaos resume`' },
     power: { type: 'flag', flag: 'power', help: 'cut its power: peers are not notified, and unsynced data is lost' },
@@ -77,16 +84,12 @@ export const kill: FaultKind<'kill', KillOptions> = {
   },
   endsAfterMs: downtimeMsOf,
   actions(resolved) {
-    const { power = false, stayDown = false, forMs, container } = resolved.fault
+    const { power = false, stayDown = false, forMs } = resolved.fault
     const pods = isRepeatedPodKill(resolved) ? [] : runningPodsOf(resolved)
     return [
       ...resolved.hit.parts.map(({ name }): HostAction => ({ act: 'kill', target: name, power, stayDown, forMs })),
       ...pods.map(
-        ({ namespace, name, node }): HostAction => ({
-          act: 'killPod',
-          node,
-          pod: { namespace, name, ...(container && { container }) }
-        })
+        (pod): HostAction => ({ act: 'run', flow: () => killPod(pod, resolved.fault), killedPod: podKeyOf(pod) })
       )
     ]
   },
@@ -95,6 +98,17 @@ export const kill: FaultKind<'kill', KillOptions> = {
       ? `killed ${describePodTargets(resolved)}, and again at each start for ${formatDuration(resolved.fault.forMs ?? 0)}`
       : formatLines(descriptions),
   sentence: ({ targets: [target], power }) => (power === true ? `You cut the power of ${target}` : `You kill ${target}`)
+}
+
+function* killPod(pod: PodInfo, filter: ContainerFilter): Flow<string | FaultError> {
+  const podName = formatPodTarget(pod.namespace, pod.name)
+  const killed = yield* ask(kubeletOf(pod), kubeletTimeoutMs, 'killPod', containersIn(pod, filter))
+  if (!killed.ok && killed.error.code !== 'not found') {
+    const message = `the kubelet of ${pod.node} did not confirm that it killed ${podName}: ${killed.error.code}`
+    return new FaultError(message, ['targets', 0])
+  }
+  if (!killed.ok || killed.value.length === 0) return `${podName} has no running containers left`
+  return `killed ${killed.value.join(', ')} in ${podName}; its restart policy now applies`
 }
 
 /**

@@ -11,6 +11,7 @@ export const partition: FaultKind<'partition', OneWayOptions> = {
   name: 'partition',
   summary: 'drop all traffic of machines or pods, so that clients hang',
   targetType: 'link',
+  traits: ['outage', 'diagnosed', 'noun'],
   supportsExternalNodes: true,
   options: { oneWay },
   misses: linkMisses,

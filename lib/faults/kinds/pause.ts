@@ -1,8 +1,10 @@
 // The `pause` fault freezes a machine, thread, actor or pod like a hung process. It later continues where it stopped. A
 // pod is frozen by its kubelet, which also freezes the containers that start while the fault is active.
 
+import { ask, type Flow, sleep } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import { addEffect } from '../down-and-paused-actors.js'
+import { FaultError } from '../fault.js'
 import type { FaultKind } from '../fault-kind-definition.js'
 import { realContainerMisses, runtimeMisses } from '../fault-misses.js'
 import type { HostAction } from '../injector-backend-interface.js'
@@ -14,12 +16,17 @@ import {
   container,
   containerMisses,
   containerOptionRejection,
+  containersIn,
   describePodTargets,
+  formatPodTarget,
+  kubeletOf,
+  kubeletTimeoutMs,
   notRunningRejection,
   podsRejection,
   runningPodsOf
 } from './pod-faults.js'
 
+const pollMs = 20
 const noPauseReason = 'Windows cannot pause a process: use WSL 2 for that'
 
 function unpausableRejection(pods: readonly PodInfo[], container: string | undefined): string | undefined {
@@ -31,6 +38,7 @@ export const pause: FaultKind<'pause', ContainerFilter> = {
   name: 'pause',
   summary: 'freeze the target, like a hung process',
   targetType: 'part or pod',
+  traits: ['outage', 'diagnosed', 'silencing', 'freezing', 'noun'],
   needsRunningComponent: () => true,
   options: { container },
   rejection: (resolved, topology) =>
@@ -55,19 +63,10 @@ export const pause: FaultKind<'pause', ContainerFilter> = {
     addEffect(conditions.parts, resolved.hit.held, 'isPaused')
     addPodConditions(conditions, resolved, { effect: 'pause' })
   },
-  actions(resolved) {
-    const { container } = resolved.fault
-    return [
-      ...resolved.hit.parts.map(({ name }): HostAction => ({ act: 'pause', target: name })),
-      ...runningPodsOf(resolved).map(
-        ({ namespace, name, node }): HostAction => ({
-          act: 'pausePod',
-          node,
-          pod: { namespace, name, ...(container && { container }) }
-        })
-      )
-    ]
-  },
+  actions: resolved => [
+    ...resolved.hit.parts.map(({ name }): HostAction => ({ act: 'pause', target: name })),
+    ...runningPodsOf(resolved).map((pod): HostAction => ({ act: 'run', flow: () => awaitPause(pod, resolved.fault) }))
+  ],
   resultMessage(resolved, descriptions) {
     const { forMs } = resolved.fault
     if (resolved.hit.pods.length === 0) return formatLines(descriptions)
@@ -75,4 +74,16 @@ export const pause: FaultKind<'pause', ContainerFilter> = {
     return `paused ${describePodTargets(resolved)} ${until}\ncontainers that restart meanwhile are paused too`
   },
   sentence: ({ targets: [target] }) => `You pause ${target}`
+}
+
+function* awaitPause(pod: PodInfo, filter: ContainerFilter): Flow<string | FaultError> {
+  const podName = formatPodTarget(pod.namespace, pod.name)
+  for (let waitedMs = 0; waitedMs < kubeletTimeoutMs; waitedMs += pollMs) {
+    const paused = yield* ask(kubeletOf(pod), kubeletTimeoutMs, 'isPodPaused', containersIn(pod, filter))
+    if (!paused.ok) break
+    if (paused.value) return `paused ${podName}`
+    yield* sleep('monotonic', pollMs)
+  }
+  const message = `${pod.node} did not pause ${podName}: check its kubelet and runtime with \`kabuki status\``
+  return new FaultError(message, ['targets', 0])
 }

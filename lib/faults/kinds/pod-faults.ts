@@ -1,6 +1,7 @@
 // Code shared by the pod faults.
 
 import type { PodEffect, PodSelection } from '../../kubernetes/kubelet/index.js'
+import type { Ref } from '../../runtime/actor/index.js'
 import type { FaultConditions } from '../combined-fault-effects.js'
 import type { AffectedTargets, ResolvedFault } from '../fault-kind-definition.js'
 import { type FaultMiss, podMisses } from '../fault-misses.js'
@@ -92,3 +93,19 @@ function choicesOf({ selections }: AffectedTargets): PodSelection[] {
   }
   return [...labelled, ...[...namesByNamespace].map(([namespace, names]) => ({ namespace, names }))]
 }
+
+/** The part of a kubelet's protocol that faults use. */
+interface Kubelet {
+  killPod(pod: ReturnType<typeof containersIn>): readonly string[]
+  isPodPaused(pod: ReturnType<typeof containersIn>): boolean
+}
+
+export const kubeletTimeoutMs = 5_000
+
+export const kubeletOf = ({ node }: PodInfo) => `${node}/kubelet` as Ref<Kubelet>
+
+export const containersIn = ({ namespace, name }: PodInfo, { container }: ContainerFilter) => ({
+  namespace,
+  name,
+  ...(container && { container })
+})

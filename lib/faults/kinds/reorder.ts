@@ -7,5 +7,6 @@ import { probabilisticLinkFault, type ShareOptions } from './link-options.js'
 export const reorder: FaultKind<'reorder', ShareOptions> = {
   name: 'reorder',
   summary: 'deliver some of the messages of machines or pods out of order',
+  traits: ['delaying'],
   ...probabilisticLinkFault('reorder', 'reordered')
 }

@@ -8,7 +8,7 @@ import type { ShutdownGrace } from '../../kubernetes/kubelet/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
 import { formatDuration, getOwn, parseDuration, setOwn } from '../../runtime/std/index.js'
 import { controlPlaneGraceSeconds, controlPlaneOn } from '../control-plane-machines.js'
-import { addEffect, type PlacedComponent } from '../down-and-paused-actors.js'
+import { actorsIn, addEffect, type PlacedComponent } from '../down-and-paused-actors.js'
 import type { AffectedTargets, FaultKind } from '../fault-kind-definition.js'
 import { formatLines } from '../message-formatting.js'
 import { totalGraceSeconds } from '../node-pressure-and-shutdown.js'
@@ -26,6 +26,7 @@ export const shutdown: FaultKind<'shutdown', { readonly graces?: readonly Shutdo
   name: 'shutdown',
   summary: 'shut a machine down gracefully: its pods or control plane components terminate first',
   targetType: 'node',
+  traits: ['outage', 'noun'],
   takesControlPlane: true,
   options: {
     graces: {
@@ -52,6 +53,12 @@ export const shutdown: FaultKind<'shutdown', { readonly graces?: readonly Shutdo
   },
   actions: ({ hit }, topology) =>
     hit.machines.flatMap(machine => controlPlaneOn(machine, topology)).map(target => ({ act: 'stop', target })),
+  afterPowerOff: (hit, machine, { parts }) => ({
+    ...hit,
+    machines: hit.machines.filter(name => name !== machine),
+    held: [...hit.held.filter(({ address }) => machineOf(address) !== machine), ...actorsIn([machine], parts)],
+    parts: [...hit.parts, { kind: 'machine', name: machine }]
+  }),
   resultMessage({ fault: { graces = gracesDefault, forMs }, hit }) {
     const lines = hit.machines.map(machine => {
       const downtime = forMs === undefined ? `until \`kabuki chaos resume ${machine}\`` : `for ${formatDuration(forMs)}`

@@ -12,6 +12,7 @@ export const slow: FaultKind<'slow', { readonly delayMs: number; readonly jitter
   name: 'slow',
   summary: 'delay the traffic of machines or pods',
   targetType: 'link',
+  traits: ['delaying'],
   options: {
     delayMs: {
       type: 'duration',

@@ -15,6 +15,7 @@ export const stop: FaultKind<'stop'> = {
   name: 'stop',
   summary: 'stop a component or a control plane machine gracefully, as SIGTERM does, and keep it down',
   targetType: 'component',
+  traits: ['silencing'],
   options: {},
   rejection: ({ hit }, topology) =>
     hit.parts

@@ -7,6 +7,7 @@ export const terminate: FaultKind<'terminate'> = {
   name: 'terminate',
   summary: 'terminate the cloud instance of a node (needs --zones); the node is deleted',
   targetType: 'node',
+  traits: ['outage', 'diagnosed', 'permanent'],
   options: {},
   random: { isOptIn: true },
   heldComponents: ({ hit }) => hit.machines,

@@ -87,7 +87,7 @@ export function machinesFor(variant: FaultVariant, candidates: FaultCandidates):
   const { targetType, random } = faultKindOf(variant)
   const machinesWith = (role: string): string[] => actorsWith(role, candidates).map(({ address }) => machineOf(address))
   if (targetType === 'node') return machinesWith('kubelet').slice(1).slice(-1)
-  if (variant.action === 'corrupt-disk' && candidates.corruptible !== undefined) return candidates.corruptible
+  if (random?.destroysData === true && candidates.corruptible !== undefined) return candidates.corruptible
   const role = variant.role ?? random?.role
   const machines = role === undefined ? [] : machinesWith(role)
   // Without a store, the disks belong to a user's actors.

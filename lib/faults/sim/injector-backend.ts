@@ -20,7 +20,6 @@ import {
   type HostResult,
   KubeletConditions,
   needsRunningTarget,
-  performOnPod,
   podInfoOf,
   restartMsMax,
   type TopologyQuery
@@ -152,7 +151,6 @@ export class SimulatedHost implements FaultHost {
 
   rejectionOf(action: HostAction): HostResult<string | undefined> {
     if (action.act === 'kill') return this.#killRejection(action)
-    if (action.act === 'flood') return this.#floods.rejection
     if (
       action.act !== 'terminate' ||
       this.#machines.some(({ name, zone }) => name === action.machine && zone !== undefined)
@@ -206,13 +204,10 @@ export class SimulatedHost implements FaultHost {
         return `${action.target} is paused`
       case 'letGo':
         return this.#rules.release(action.rule)
-      case 'flood':
-        return this.#runFlow(() => this.#floods.awaitStart(faultId))
+      case 'run':
+        return this.#runFlow(() => action.flow(faultId, () => this.#applied))
       case 'terminate':
         return this.#terminate(action.machine)
-      case 'killPod':
-      case 'pausePod':
-        return this.#runFlow(() => performOnPod(action))
       case 'corruptFiles':
         throw new Error('the simulator has no faulty volumes: use --runtime runc')
       case 'corrupt':

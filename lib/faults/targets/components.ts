@@ -1,7 +1,7 @@
 // Resolves a name, glob, zone or role to machines, threads and actors.
 
 import { machineOf } from '../../runtime/actor/index.js'
-import { addToMultimap, matchesGlob } from '../../runtime/std/index.js'
+import { matchesGlob } from '../../runtime/std/index.js'
 import { isFaultTarget } from '../down-and-paused-actors.js'
 import { FaultError, NoLeaderError } from '../fault.js'
 import type { ComponentTarget } from '../fault-kind-definition.js'
@@ -41,12 +41,10 @@ export function resolveComponents(
     [machineOf(name), ...(enclosing.get(name) ?? [])].some(
       outer => outer !== undefined && outer !== name && found.has(outer)
     )
-  const controllersByManager = new Map<string, string[]>()
-  for (const { manager, address } of topology.parts)
-    if (manager !== undefined) addToMultimap(controllersByManager, manager, address)
+  const componentsByManager = Map.groupBy(topology.parts, ({ manager }) => manager)
   const targetOf = (name: string): ComponentTarget => {
     const kind = machines.has(name) ? 'machine' : threads.has(name) ? 'thread' : 'actor'
-    const controllers = controllersByManager.get(name)
+    const controllers = componentsByManager.get(name)?.map(({ address }) => address)
     return { kind, name, ...(controllers && { controllers }) }
   }
   return [...found].filter(name => !isCovered(name)).map(targetOf)

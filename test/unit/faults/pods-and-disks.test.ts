@@ -44,7 +44,11 @@ t.test('a pod fault keeps a label selector, but resolves a glob to pod names', a
   ])
   host.inject({ action: 'heal' })
   host.inject({ action: 'kill', targets: ['pod/web-0'] })
-  t.strictSame(host.performed, [{ act: 'killPod', node: 'worker-1', pod: { namespace: 'default', name: 'web-0' } }])
+  const requests = host.performed.map(({ flow }) => flow().next().value)
+  t.strictSame(
+    requests.map(({ to, type, body }) => [to, type, body]),
+    [['worker-1/kubelet', 'killPod', { namespace: 'default', name: 'web-0' }]]
+  )
   t.strictSame([host.conditions.pods, host.ids], [[], []])
 })
 

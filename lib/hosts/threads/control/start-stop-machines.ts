@@ -14,7 +14,6 @@ import { machineOf, type Ref } from '../../../runtime/actor/index.js'
 import { errorWithCode, waitTimeoutCode } from '../../../runtime/std/index.js'
 import { wipeDiskExceptVolumes } from '../data-dir.js'
 import type { ClusterWithFaults } from '../faults/fault-injector-driver.js'
-import { applyPodConditions } from '../faults/pod-faults.js'
 
 export interface ChangeableCluster extends ClusterWithFaults {
   topology: ClusterTopology
@@ -99,7 +98,7 @@ async function startNode(cluster: ChangeableCluster, machine: MachineSpec): Prom
     await sleep(pollIntervalMs)
   }
   // Apply the active pod faults only now that the node's supervisor is running to receive them.
-  if (cluster.loadedFaults !== undefined) applyPodConditions(cluster, cluster.loadedFaults.injector.conditions.pods)
+  cluster.loadedFaults?.host.setPodFaults(cluster.loadedFaults.injector.conditions.pods)
 }
 
 /**

@@ -34,7 +34,6 @@ import type { ClusterActors, ClusterInfo } from '../read-only-cluster-views.js'
 import { ApiRules } from './api-rules.js'
 import { publishMachineAddresses, setLinks, stoppedNodes } from './broadcast-link-faults.js'
 import { applyDiskConditions, corruptMemberLog } from './disk-faults.js'
-import { actOnPod, applyPodConditions } from './pod-faults.js'
 import { setTraffic } from './pod-traffic-faults.js'
 import { TopologyDiscovery } from './topology-discovery.js'
 import { corruptVolumes, cutVolumePower } from './volume-faults.js'
@@ -82,7 +81,6 @@ export class ClusterFaultHost extends ThreadsHost {
   protected override async checkAction(act: HostAction): Promise<void> {
     if (act.act === 'terminate' && this.#planOf(act.machine)?.zone === undefined)
       throw new Error(`no cloud runs ${act.machine}: start the cluster with --zones`)
-    if (act.act === 'flood' && this.#floods.rejection !== undefined) throw new Error(this.#floods.rejection)
     // The target need not be running yet, because a controller that has not started is started just before the fault.
     if (act.act === 'kill' || act.act === 'pause')
       await super.checkAction(act, this.#discovery.canStartOnDemand(act.target))
@@ -128,17 +126,17 @@ export class ClusterFaultHost extends ThreadsHost {
       case 'stop':
       case 'pause':
         return super.perform(act, faultId)
-      case 'killPod':
-      case 'pausePod':
-        return actOnPod(this.#cluster.runtime, act)
       case 'corrupt':
         return corruptMemberLog(this.#cluster.runtime, act.member)
       case 'corruptFiles':
         return corruptVolumes(this.#cluster.runtime.faultyVolumes, act)
       case 'letGo':
         return this.#rules.release(act.rule)
-      case 'flood':
-        return this.#awaitFlood(faultId)
+      case 'run': {
+        const outcome = await this.#cluster.runtime.perform(() => act.flow(faultId, () => this.appliedConditions))
+        if (outcome instanceof FaultError) throw outcome
+        return outcome
+      }
       case 'terminate':
         return this.#terminate(act.machine, act.forMs)
       default:
@@ -156,7 +154,7 @@ export class ClusterFaultHost extends ThreadsHost {
       traffic: rules => Promise.all([publishMachineAddresses(cluster, externalNodes), setTraffic(cluster, rules)]),
       disks: disks => applyDiskConditions(cluster.runtime, disks),
       volumes: faults => cluster.runtime.faultyVolumes.setConditions(pods => volumeConditionOf(faults, pods)),
-      pods: pods => applyPodConditions(cluster, pods),
+      pods: pods => this.setPodFaults(pods),
       gone: (gone, before) => this.#startInstances(before.filter(machine => !gone.includes(machine)))
     }
   }
@@ -166,10 +164,11 @@ export class ClusterFaultHost extends ThreadsHost {
     return { ...this.#floods.hitCountsOf(inspection), ...this.#rules.hits }
   }
 
-  async #awaitFlood(id: string): Promise<string> {
-    const outcome = await this.#cluster.runtime.perform(() => this.#floods.awaitStart(id))
-    if (outcome instanceof FaultError) throw outcome
-    return outcome
+  /** Sends the pod faults to the supervisors, which keep them for later incarnations of their kubelets. */
+  setPodFaults(pods: FaultConditions['pods']): void {
+    const faults = pods.length === 0 ? undefined : pods
+    for (const { address, actor } of this.#cluster.topology.machines.flatMap(({ children }) => children))
+      if (actor === 'kubelet') this.components.tellSupervisor(machineOf(address), 'setFaults', { address, faults })
   }
 
   /** Volumes lose power after their containers have frozen, so that no program sees its data disappear. */

@@ -9,6 +9,7 @@ import {
   type FaultSteps,
   type FaultTopology,
   faultKindOf,
+  hasTrait,
   type Injected,
   Injector,
   NoLeaderError,
@@ -23,7 +24,6 @@ import { ClusterFaultHost } from './apply-kubernetes-faults.js'
 import { watchBypasses } from './pod-traffic-faults.js'
 
 const pollIntervalMs = 20
-const delayingActions = ['slow', 'duplicate', 'reorder']
 
 export class FaultDriver {
   readonly injector: Injector
@@ -61,7 +61,7 @@ export class FaultDriver {
 
   /** Rejects a fault that would reach components and stand-ins, but not real pods. */
   async #checkKernel({ action }: Fault): Promise<void> {
-    if (!delayingActions.includes(action)) return
+    if (!hasTrait({ action }, 'delaying')) return
     await this.#kernel?.openTunnel().catch(({ message }: Error) => {
       throw new FaultError(
         `${action} needs a VXLAN device to reach real pods: run \`sudo modprobe vxlan\`, or use lose or partition (${message})`

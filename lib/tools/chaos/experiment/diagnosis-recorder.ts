@@ -1,5 +1,6 @@
 // Records what `diagnose: true` needs during a run, and then asks lib/tools/chaos/diagnosis for the causes.
 
+import { hasTrait } from '../../../faults/index.js'
 import type { Event, Pod, PodDisruptionBudget, Service } from '../../../kubernetes/kinds/index.js'
 import { type Step, shortChainOf } from '../../../observability/history/why/index.js'
 import { formatCount } from '../../../runtime/std/index.js'
@@ -33,7 +34,6 @@ export interface ExperimentDiagnosis extends Diagnosis {
 const lostPodsMax = 10
 
 /** These faults make their whole target unavailable. */
-const lossActions = ['kill', 'crash', 'pause', 'partition', 'cut', 'terminate']
 
 const finalResources = [
   'pods',
@@ -193,7 +193,7 @@ function toIncident(
   if (step.verb === 'delete') return incident('pod', [`${step.object.namespace}/${step.object.name}`])
   if (step.verb === 'patch' && /^no(des?)?$/.test(step.object.resource)) return undefined
   if (step.verb !== 'fault') return incident('change')
-  if (!lossActions.includes(step.fault.action)) return undefined
+  if (!hasTrait(step.fault, 'diagnosed')) return undefined
   if (step.fault.targets.length > 1) return incident('split')
   const hitNodes = nodes.filter(node => targets.includes(node))
   if (hitNodes.length > 0) return incident(hitNodes.length === nodes.length ? 'cluster' : 'node', hitNodes)
@@ -201,5 +201,5 @@ function toIncident(
   if (targets.some(target => target.endsWith('/apiserver'))) return incident('api')
   const pods = targets.filter(target => target.startsWith('pod/')).map(target => target.slice('pod/'.length))
   const keys = pods.map(pod => (pod.includes('/') ? pod : `default/${pod}`))
-  return keys.length === 0 ? undefined : { ...incident('pod', keys), isPause: step.fault.action === 'pause' }
+  return keys.length === 0 ? undefined : { ...incident('pod', keys), isPause: hasTrait(step.fault, 'freezing') }
 }

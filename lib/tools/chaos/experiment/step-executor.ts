@@ -6,6 +6,7 @@ import {
   type FaultRecord,
   faultKindOf,
   formatFault,
+  hasTrait,
   type Injected
 } from '../../../faults/index.js'
 import { assert, formatDuration, type Random, seededRandom, unreachable } from '../../../runtime/std/index.js'
@@ -71,18 +72,15 @@ const floodEndMs = 15_000
 const uncordonTimeoutMs = 30_000
 const passed = (text = ''): ConditionResult => ({ holds: true, text })
 
-const isPowerLoss = (fault: Fault): boolean => fault.action === 'kill' && fault.power === true
-
 const isLasting = (fault: Fault): boolean =>
-  fault.action !== 'kill' || fault.forMs !== undefined || fault.stayDown === true
-const outageActions = ['partition', 'cut', 'kill', 'pause', 'shutdown', 'terminate']
+  faultKindOf(fault).staysActive === undefined || fault.forMs !== undefined || fault.stayDown === true
 
 /** Returns the nodes or pods that the clients on other nodes can no longer use, if the fault takes any away. */
 function lostSideOf(
   { action, targets: [first = '', second] }: Fault,
   hit: readonly string[]
 ): readonly string[] | undefined {
-  if (!outageActions.includes(action)) return undefined
+  if (!hasTrait({ action }, 'outage')) return undefined
   const lost =
     second === undefined
       ? hit.filter(name => /^pod\/|^(?!control-)[^/]+$/.test(name))
@@ -91,9 +89,8 @@ function lostSideOf(
 }
 
 function describeInjection(fault: Fault, targets: readonly string[]): string {
-  if (isPowerLoss(fault)) return `the power loss of ${targets[0]}`
-  if (['partition', 'kill', 'pause', 'crash', 'shutdown'].includes(fault.action))
-    return `the ${fault.action} of ${targets.join(' from ')}`
+  if (fault.power === true) return `the power loss of ${targets[0]}`
+  if (hasTrait(fault, 'noun')) return `the ${fault.action} of ${targets.join(' from ')}`
   return `\`${formatFault(fault)}\``
 }
 
@@ -165,7 +162,9 @@ export class StepExecutor {
     const ended = [...this.#endedFaults]
     // The file can reuse an ID, so each record is matched once, starting with the newest.
     const newestFirst = this.injections.toReversed().flatMap(({ step, response }) => {
-      const index = step.fault.action === 'flood' ? ended.findLastIndex(({ id }) => id === response.value?.id) : -1
+      const index = ended.findLastIndex(
+        ({ id, fault }) => id === response.value?.id && fault.action === step.fault.action
+      )
       const [record] = index < 0 ? [] : ended.splice(index, 1)
       if (record?.flood === undefined) return []
       return [{ path: step.path, report: { id: record.id, name: step.name, ...record.flood } }]
@@ -193,10 +192,11 @@ export class StepExecutor {
       const index = ended.findLastIndex(({ id }) => id === response.value?.id)
       const [record] = index < 0 ? [] : ended.splice(index, 1)
       const lastedMs = record?.endedMs === undefined ? (step.fault.forMs ?? 0) : record.endedMs - record.sinceMs
-      const isIsolation = ['partition', 'cut'].includes(step.fault.action) && step.fault.targets.length === 1
+      const isLinkOutage = faultKindOf(step.fault).targetType === 'link' && hasTrait(step.fault, 'outage')
+      const isIsolation = isLinkOutage && step.fault.targets.length === 1
       const { targets } = response.value
       const traits = {
-        unpowered: isPowerLoss(step.fault) ? targets.map(name => name.replace(/\/.*/, '')) : undefined,
+        unpowered: step.fault.power === true ? targets.map(name => name.replace(/\/.*/, '')) : undefined,
         lost: lostSideOf(step.fault, targets),
         ...(isIsolation && { isolated: targets })
       }
@@ -294,7 +294,7 @@ export class StepExecutor {
     const command = step.targetCommands.find(
       one => one.index === 0 && one.selection === undefined && !/^echo [\w.-]+$/.test(one.command)
     )
-    if (command !== undefined && outageActions.includes(fault.action) && isLasting(fault))
+    if (command !== undefined && hasTrait(fault, 'outage') && isLasting(fault))
       this.#targetWatches.set(injection, this.#watchTarget(injection, command))
     const choices = step.targetCommands.map(
       ({ index, selection }) => `the ${selection ? 'selector' : 'command'} chose ${descriptions[index]}`
@@ -328,7 +328,7 @@ export class StepExecutor {
 
   /** Clients on the lost side do not count, because the old primary may still acknowledge their writes. */
   *#awaitFailover(withinMs: number): Task<ConditionResult> {
-    const latest = this.injections.findLast(({ step }) => outageActions.includes(step.fault.action))
+    const latest = this.injections.findLast(({ step }) => hasTrait(step.fault, 'outage'))
     const lost = this.injections
       .map(({ step, response }) => lostSideOf(step.fault, response.value?.targets ?? []))
       .findLast(Boolean)

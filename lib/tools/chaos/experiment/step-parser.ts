@@ -278,7 +278,7 @@ function readFaultAction(fields: ConfigReader, hasWorkload: boolean): StepAction
   for (const { index, hits } of targetCommands) targets[index] = targetPlaceholders[hits]
   try {
     const fault = readFault(targetCommands.length === 0 ? raw : { ...(raw as object), targets })
-    if (fault.action === 'kill' && fault.power === true && targetCommands[0]?.hits === 'pod')
+    if (fault.power === true && targetCommands[0]?.hits === 'pod')
       fields.fault('fault.targets[0]', 'a pod has no power of its own: use nodeFrom or nodeOf')
     return { verb: 'fault', fault, targetCommands, ...(ignoresMisses && { ignoresMisses }) }
   } catch (error) {

@@ -13,6 +13,7 @@ import {
   faultKindOf,
   findFaultKind,
   formatFault,
+  hasTrait,
   machinesFor,
   type PlannedFault,
   planFaults,
@@ -62,7 +63,6 @@ const clockJumpRangeMs = { min: 500, max: 20_000 }
 const graceJumpMs = 60_000
 /** Other active faults may last a minute longer too, so clients need this long to get out of their back-offs. */
 const afterGraceJumpMsMin = 30_000
-const silencingActions = ['kill', 'stop', 'pause', 'cut']
 const clockDriftFactors = [0.2, 0.5, 2, 4]
 /** The controllers that the clients of a chaos run keep busy. */
 const targetControllers = [
@@ -126,7 +126,7 @@ function outlastJump(live: LiveFault): LiveFault {
 }
 
 function silencesNode({ action, targets }: Fault, candidates: FaultCandidates): boolean {
-  if (!silencingActions.includes(action) || targets.length !== 1) return false
+  if (!hasTrait({ action }, 'silencing') || targets.length !== 1) return false
   return actorsAt(targets[0] as string, candidates).some(({ role }) => role === 'kubelet')
 }
 

@@ -3,6 +3,7 @@
 // A world cannot be copied, so a fork is a replay with another plan. It has the hash of its original until the first
 // action or step that only one of them has.
 
+import { findFaultKind } from '../../../faults/index.js'
 import type { HistoryRecord } from '../../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
 import type { InjectedFault } from './injected-faults.js'
@@ -34,9 +35,8 @@ export interface Divergence {
 }
 
 const firstEffectsUs = 1_000_000
-const repairNames: readonly string[] = ['heal', 'resume', 'release']
 
-const isRepair = ({ action }: Action): boolean => repairNames.includes(action)
+const isRepair = ({ action }: Action): boolean => findFaultKind(action)?.endsFaults === true
 const firstTargetOf = (action: Action): string | undefined => ('targets' in action ? action.targets[0] : undefined)
 const indexOf = ({ origin }: InjectedFault): number | undefined => ('index' in origin ? origin.index : undefined)
 const stepOf = ({ origin }: InjectedFault): number | undefined => ('step' in origin ? origin.step : undefined)
