@@ -203,7 +203,7 @@ t.test('a `kill` fault does not undo an earlier pause or power loss', { skip: sk
   const cluster = await start(t, { nodes: 2, stores: 1 })
   await assertFaultBlocksWork(t, cluster, 'worker-2', podWorkOn('worker-2'), { action: 'pause' }, async () => {
     t.match(
-      await cluster.chaos.kill('root/nodes-1-2'),
+      await cluster.chaos.kill('worker-1/kubelet,worker-1/kube-proxy,worker-2/kubelet,worker-2/kube-proxy'),
       /killed thread worker-1\/kubelet.*killed thread worker-2\/kube-proxy/s
     )
     await cluster.chaos.kill('worker-1')
