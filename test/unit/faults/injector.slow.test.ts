@@ -227,3 +227,13 @@ t.test('a link fault without a duration names the command that ends it', async t
       `until \`kabuki chaos heal ${action}-1\``
     )
 })
+
+t.test('floods are limited in number, and healing their machine ends them after its API rules', async t => {
+  const host = new RecordingHost()
+  const flood = { action: 'flood', targets: ['control-0/apiserver'], request: 'list pods', rate: 1 }
+  for (let count = 0; count < 16; count++) host.inject(flood)
+  t.throws(() => host.inject(flood), /16 floods are active: heal one first/)
+  host.inject({ action: 'api', targets: ['control-0/scheduler'], fail: 500 })
+  t.match(host.inject({ action: 'heal', targets: ['control-0'] }).done, /\nended api-17: .*\nended flood-1: /)
+  t.strictSame(host.ids, [])
+})
