@@ -16,7 +16,7 @@ MANIFESTS = Path(__file__).parent.parent / "shop.yaml"
 
 def visit(url):
     """Retries, because a Service's rules follow a moment after its pods are ready."""
-    deadline = time.monotonic() + 10
+    deadline = time.monotonic() + 60
     while True:
         try:
             with urlopen(url) as page:

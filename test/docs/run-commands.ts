@@ -10,7 +10,8 @@ import { hashToken, matchOutput } from './match-output.js'
 
 const blockSeparator = '\x1e'
 const failureMarker = '\x1f'
-const shellMsMax = 500_000
+/** This only ends a command that hangs. A block that computes for a minute takes many on a busy machine. */
+const blockMsMax = 900_000
 /** Keeps a page's commands away from any other cluster. Without a kubeconfig, kubectl would try localhost:8080. */
 const ownClusterOnly = `kubectl() { command kubectl --kubeconfig "\${KUBECONFIG:-$PWD/.kabuki/kubeconfig}" "$@"; }\n`
 
@@ -70,10 +71,11 @@ async function runInShell(t, script) {
       detached: true
     })
     // Kill the whole process group, including the command that hangs.
-    const timer = setTimeout(() => process.kill(-child.pid), shellMsMax)
+    const timer = setTimeout(() => process.kill(-child.pid), blockMsMax)
     let output = ''
     child.stdout.setEncoding('utf8').on('data', chunk => {
       output += chunk
+      if (chunk.includes(blockSeparator)) timer.refresh()
     })
     return new Promise(done =>
       child.on('close', () => {

@@ -11,12 +11,12 @@ import { startCluster } from '../../lib/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
 import { skipUnlessLong } from '../support/long.js'
 import { testdir } from '../support/testdir.js'
-import { command, runNode, until } from './cli-cluster-harness.js'
+import { command, runNode, runUndisturbed, until } from './cli-cluster-harness.js'
 
 const options = { skip: skipUnlessLong }
 const folder = 'examples/chaos'
-const kabuki = (...args: string[]) =>
-  runNode([command, ...args], { PATH: `${path.dirname(kubectlPath())}:${process.env.PATH}` })
+const env = () => ({ PATH: `${path.dirname(kubectlPath())}:${process.env.PATH}` })
+const kabuki = (...args: string[]) => runNode([command, ...args], env())
 
 t.test(
   "an experiment's `run` commands reach the cluster, and its JUnit report and trace are written",
@@ -102,6 +102,6 @@ t.test('an interrupted experiment heals its own faults and leaves other faults a
 
 for (const name of readdirSync(folder).filter(name => name.endsWith('.yaml')))
   t.test(name, options, async t => {
-    const { code, stdout, stderr } = await kabuki('chaos', 'run', path.join(folder, name))
+    const { code, stdout, stderr } = await runUndisturbed([command, 'chaos', 'run', path.join(folder, name)], env())
     t.equal(code, 0, 'the experiment passes on the threaded runtime', { stdout, stderr })
   })

@@ -2,7 +2,7 @@
 // and the checkers then verify the history.
 //
 // The tests that start a cluster run only in `test:long`. KABUKI_CHAOS_SECONDS sets the duration, and KABUKI_CHAOS_SEED
-// the seed. The release check runs the command for half an hour.
+// the seed. The release check runs the command for ten minutes.
 
 import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -123,8 +123,9 @@ t.test('a bound has no verdict if the faults fell between the calls of its probe
   await cluster.kubectlOk('create', 'deployment', 'web', '--image=nginx')
   await cluster.kubectlOk('expose', 'deployment', 'web', '--port=80')
   await cluster.kubectlOk('rollout', 'status', 'deployment/web')
-  const probe = '--probe={ call: service/web, every: 5s, answered: { atLeast: 10% } }'
-  const flags = ['--no-check', '--for=6s', '--faults=slow', '--seed=1', '-o', 'json']
+  // The seed's first fault ends after 4 s. The second call leaves a busy machine 6 s to heal it.
+  const probe = '--probe={ call: service/web, every: 10s, timeout: 10s, answered: { atLeast: 10% } }'
+  const flags = ['--no-check', '--for=14s', '--faults=slow', '--seed=1', '-o', 'json']
   const { code, stdout } = await cluster.kabuki('chaos', 'run', probe, ...flags)
   t.equal(code, 2)
   t.match(JSON.parse(stdout).undecided, /^no verdict: service\/web answers at least 10%: no call was made during/)

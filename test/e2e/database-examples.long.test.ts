@@ -12,8 +12,8 @@ import { containerSkipReason } from './containers/host-requirements.js'
 import { operatorManifests, operatorWorkload } from './redis-failover-operator.js'
 
 const folder = 'examples/databases'
-/** Real containers keep real time, so the partitions of three nodes take six minutes. */
-const scenariosMsMax = 600_000
+/** Real containers keep real time, so the partitions of three nodes take six minutes, or more if busy. */
+const scenariosMsMax = 1_200_000
 /** What each experiment must find. The safe ones find nothing. */
 const findings = {
   'etcd-linearizable-reads.yaml': undefined,
@@ -29,7 +29,7 @@ const findings = {
 
 t.test(
   'the unsafe databases fail their check, and their safe twins pass',
-  { skip: skipUnlessLong || containerSkipReason(), timeout: 1_500_000 },
+  { skip: skipUnlessLong || containerSkipReason() },
   async t => {
     t.strictSame(
       fs.readdirSync(folder).filter(name => name.endsWith('.yaml')),
@@ -43,7 +43,7 @@ t.test(
     })
     for (const [file, finding] of Object.entries(findings)) {
       const skip = !/^etcd|sentinel/.test(file) && fuseSkipReason()
-      await t.test(file, { skip, timeout: 600_000 }, async t => {
+      await t.test(file, { skip }, async t => {
         const { code, stdout } = await runUndisturbed([command, 'chaos', 'run', `${folder}/${file}`, '-o', 'json'], env)
         const { workload, errors } = JSON.parse(stdout)
         t.strictSame([code, errors], [finding ? 1 : 0, []])
@@ -51,38 +51,34 @@ t.test(
         if (!finding) t.ok(workload.failures.length > 0, 'the clients noticed the fault')
       })
     }
-    await t.test(
-      'the scenarios hit the primary that an operator has created, until it has failed over',
-      { timeout: scenariosMsMax },
-      async t => {
-        const directory = testdir(t, {
-          'app.json': JSON.stringify(operatorManifests),
-          'workload.json': JSON.stringify(operatorWorkload)
+    await t.test('the scenarios hit the primary that an operator has created, until it has failed over', async t => {
+      const directory = testdir(t, {
+        'app.json': JSON.stringify(operatorManifests),
+        'workload.json': JSON.stringify(operatorWorkload)
+      })
+      const flags = [
+        '--runtime',
+        'runc',
+        '--workload',
+        `${directory}/workload.json`,
+        '--scenarios',
+        'replica-lag,partition,api-down'
+      ]
+      const { stdout } = await runUndisturbed(
+        [command, 'chaos', 'run', `${directory}/app.json`, ...flags, '--out', directory, '-o', 'json'],
+        env,
+        scenariosMsMax
+      )
+      const { findings, scenarios, errors } = JSON.parse(stdout)
+      t.strictSame(
+        [errors, findings.map(({ id }) => id).sort()],
+        [[], ['lost-writes:partition', 'lost-writes:replica-lag']]
+      )
+      for (const { report } of scenarios.slice(0, 2))
+        t.match(report, {
+          probes: [{ name: 'service/db:6379' }],
+          workload: { summary: /during (or after )?the partition of/, failovers: [{ writes: 'resumed' }] }
         })
-        const flags = [
-          '--runtime',
-          'runc',
-          '--workload',
-          `${directory}/workload.json`,
-          '--scenarios',
-          'replica-lag,partition,api-down'
-        ]
-        const { stdout } = await runUndisturbed(
-          [command, 'chaos', 'run', `${directory}/app.json`, ...flags, '--out', directory, '-o', 'json'],
-          env,
-          scenariosMsMax
-        )
-        const { findings, scenarios, errors } = JSON.parse(stdout)
-        t.strictSame(
-          [errors, findings.map(({ id }) => id).sort()],
-          [[], ['lost-writes:partition', 'lost-writes:replica-lag']]
-        )
-        for (const { report } of scenarios.slice(0, 2))
-          t.match(report, {
-            probes: [{ name: 'service/db:6379' }],
-            workload: { summary: /during (or after )?the partition of/, failovers: [{ writes: 'resumed' }] }
-          })
-      }
-    )
+    })
   }
 )

@@ -18,7 +18,7 @@ const commands = new Set(
 const branchScript = 'dist/build/branch.js'
 const { version } = JSON.parse(read('package.json'))
 
-t.test('the documented commands install kabuki with npm 10 and 12', { skip: skipUnlessLong }, async t => {
+t.test('the documented commands install kabuki with npm 11 and 12', { skip: skipUnlessLong }, async t => {
   const folder = mkdtempSync(join(tmpdir(), 'kabuki-install-'))
   t.teardown(() => rmSync(folder, { recursive: true, force: true }))
   const PATH = [join(folder, 'npm/node_modules/.bin'), process.env.PATH].join(delimiter)

@@ -5,4 +5,4 @@ import { skipUnlessLong } from '../../../support/long.js'
 import { checkIncident, incidents } from './incidents.js'
 
 for (const { name, link } of incidents.filter(({ name }) => name.includes(process.env.ONLY ?? '')))
-  if (link !== undefined) t.test(name, { skip: skipUnlessLong, timeout: 600_000 }, t => checkIncident(t, name))
+  if (link !== undefined) t.test(name, { skip: skipUnlessLong }, t => checkIncident(t, name))

@@ -31,7 +31,7 @@ t.test('a run ends when a controller has created too many pods', async t => {
   t.throws(() => runJob('wide', { parallelism: 30 }), /at most 5 pods, and this one has reached \d+/)
 })
 
-t.test('an experiment that passes the limit has no verdict', { skip: skipUnlessLong, timeout: 900_000 }, async t => {
+t.test('an experiment that passes the limit has no verdict', { skip: skipUnlessLong }, async t => {
   const text = `
 cluster: { nodes: 1, stores: 1, cpus: 128 }
 steps:

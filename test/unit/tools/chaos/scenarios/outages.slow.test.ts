@@ -8,7 +8,6 @@ import { testdir } from '../../../../support/testdir.js'
 import { simulate } from './simulate.js'
 
 // All outages together take minutes, which is longer than tap allows a file that is run directly.
-if (isLong) t.setTimeout(1_200_000)
 
 const quick = [
   'sidecar-stops-first',

@@ -33,8 +33,6 @@ function countAlarms(study, runsOf): number {
   }).length
 }
 
-t.setTimeout(3_600_000)
-
 for (const [name, fault] of Object.entries(harmlessFaults))
   t.test(`${name} does not differ from itself, on other seeds or with a harmless fault`, async t => {
     const text = readFileSync(`examples/incidents/${name}.yaml`, 'utf8')

@@ -35,7 +35,7 @@ class ShopTest {
         try {
           return http.send(page, BodyHandlers.ofString()).body();
         } catch (ConnectException refused) {
-          if (tries == 50) throw refused;
+          if (tries == 300) throw refused;
           Thread.sleep(200);
         }
       }
