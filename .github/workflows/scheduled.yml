@@ -31,7 +31,7 @@ jobs:
   long:
     needs: parts
     runs-on: ubuntu-24.04
-    timeout-minutes: 70
+    timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
@@ -44,17 +44,11 @@ jobs:
       - uses: ./.github/actions/setup
         with:
           upstream: true
-      - if: startsWith(matrix.part, 'windows')
-        run: |
-          sudo apt-get install -y --no-install-recommends wine wine64 procps
+      # Ubuntu has no package firefox-esr, so the tests use the Firefox of the hosted runner.
+      - run: |
+          sudo apt-get install -y --no-install-recommends wine wine64 procps lsof \
+            qemu-system-x86 mmdebstrap debian-archive-keyring e2fsprogs
           dirname "$MAMBA_EXE" >> "$GITHUB_PATH"
-      - if: startsWith(matrix.part, 'macos')
-        run: sudo apt-get install -y --no-install-recommends procps lsof
-      # Ubuntu has no package firefox-esr, so this part needs the Firefox of the hosted runner.
-      - if: matrix.part == 'firefox'
-        run: firefox --version
-      - if: matrix.part == 'systemd'
-        run: sudo apt-get install -y --no-install-recommends qemu-system-x86 mmdebstrap debian-archive-keyring e2fsprogs
       - run: sudo -E env "PATH=$PATH" npm run test:long -- ${{ matrix.part }}
 
   upstream:

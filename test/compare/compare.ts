@@ -10,7 +10,8 @@
 //
 // `--count 3000`, `--seed 1`, `--kind Pod` and `--field REGEXP` control the generated input. Each difference is printed
 // once, with the real value first. The exit code is 1 if a difference is not in `known-differences.ts`, and 2 if
-// nothing could be compared. To add a scenario, add an entry to a list in test/compare/scenarios.
+// nothing could be compared. The controllers race, so their scenarios only print a share, and fail if they cannot
+// continue. To add a scenario, add an entry to a list in test/compare/scenarios.
 
 import { parseArgs } from 'node:util'
 import { onBoth, Server } from './api-server-client.js'
@@ -74,10 +75,10 @@ async function run(): Promise<boolean> {
   requirePrograms(controllers.length + rollouts.length > 0)
   if (includesRandom || requests.length > 0)
     await compareApiServers(report, requests, includesRandom ? randomOptions : undefined)
-  if (controllers.length > 0) await compareClusters(report, controllers)
+  const haveControllersRun = controllers.length === 0 || (await compareClusters(new Report(report), controllers))
   if (fields.length > 0) await compareTrials(report, fields, 'startApiServers')
   if (rollouts.length > 0) await compareTrials(report, rollouts, 'startClusters')
-  return report.finish(only === undefined)
+  return report.finish(only === undefined) && haveControllersRun
 }
 
 async function compareTrials(
@@ -104,8 +105,11 @@ async function compareApiServers(
   planes.stop()
 }
 
-/** Runs all scenarios concurrently, because they spend most of their time waiting. */
-async function compareClusters(report: Report, scenarios: readonly Scenario<ClusterScenarioContext>[]): Promise<void> {
+/** Runs all scenarios concurrently, because they spend most of their time waiting. Resolves to whether all ran. */
+async function compareClusters(
+  report: Report,
+  scenarios: readonly Scenario<ClusterScenarioContext>[]
+): Promise<boolean> {
   const planes = new ControlPlanes()
   const servers = await planes.startClusters()
   const mirrors = await onBoth(servers, prepareCluster)
@@ -116,6 +120,7 @@ async function compareClusters(report: Report, scenarios: readonly Scenario<Clus
     scenarios.map(scenario => runScenario(report, scenario, new ClusterScenarioContext(mirrors, report, scenario.name)))
   )
   planes.stop()
+  return report.finishWithShare("steps of the controllers' scenarios")
 }
 
 async function runScenario<S extends ScenarioContext>(

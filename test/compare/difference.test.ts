@@ -36,3 +36,15 @@ t.test('a difference from real Kubernetes is reported unless it is listed as kno
     [0, 1, 1]
   )
 })
+
+t.test('a difference fails a gate, but a report fails only if a scenario cannot continue', async t => {
+  const log = t.capture(console, 'log', () => {})
+  const report = new Report()
+  report.compare('story: first', [{ answer: '201' }, { answer: '201' }])
+  report.compare('story: second', [{ answer: '201' }, { answer: '422' }])
+  t.notOk(report.finish(false))
+  t.ok(report.finishWithShare('steps'))
+  t.strictSame(log.args().at(-1), ['1 of 2 steps (50%) match upstream'])
+  report.fail('story', 'no pod was created')
+  t.notOk(report.finishWithShare('steps'))
+})

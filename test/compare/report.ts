@@ -1,5 +1,6 @@
 // Collects the differences that were found, and prints each unknown one once.
 
+import { formatShare } from '../support/shares.js'
 import type { Pair } from './api-server-client.js'
 import { type Difference, differences, formatDifference, normalize } from './difference.js'
 import { type KnownDifference, knownDifferences } from './known-differences.js'
@@ -8,8 +9,15 @@ const lineCharsMax = 900
 
 export class Report {
   readonly #printed = new Set<string>()
-  readonly #seenKnown = new Set<KnownDifference>()
+  readonly #seenKnown: Set<KnownDifference>
   #compared = 0
+  #differing = 0
+  #hasFailed = false
+
+  /** The known differences that this report meets also count as met in `main`. */
+  constructor(main?: Report) {
+    this.#seenKnown = main === undefined ? new Set() : main.#seenKnown
+  }
 
   /** Returns the differences that are not listed as known. `location` names the scenario and its step. */
   unknown(location: string, [real, ours]: Pair<unknown>): Difference[] {
@@ -24,6 +32,7 @@ export class Report {
    */
   compare(location: string, [real, ours]: Pair<unknown>, context = ''): void {
     this.#compared++
+    if (this.unknown(location, [real, ours]).length > 0) this.#differing++
     const lines = differences(normalize(real), normalize(ours)).flatMap(difference => {
       const entry = findKnownDifference(location, difference)
       if (entry !== undefined) this.#seenKnown.add(entry)
@@ -47,9 +56,16 @@ export class Report {
 
   /** Records a failure. A scenario that cannot continue also counts as a difference. */
   fail(location: string, reason: string): void {
+    this.#hasFailed = true
     if (this.#printed.has(`${location}: ${reason}`)) return
     this.#printed.add(`${location}: ${reason}`)
     console.log(`${location}\n  ${reason}`)
+  }
+
+  /** Ends comparisons that depend on races. Prints their share, and returns true if every scenario could run. */
+  finishWithShare(subject: string): boolean {
+    console.log(formatShare(this.#compared - this.#differing, this.#compared, subject))
+    return !this.#hasFailed
   }
 
   /**

@@ -1,9 +1,10 @@
 // Replays the recorded columns of `npm run compare -- matrix` in the simulator. No cell may differ from upstream,
-// unless `simulator-differences.txt` lists it. Sealed cells are not looked at.
+// unless `known-differences.txt` lists it. Sealed cells are not looked at.
 
 import t from 'tap'
 import { Probes } from '../compare/faults/experiment.js'
-import { type Cell, columnResultsOf, formatCellMisses, judgeColumn } from '../compare/faults/matrix/judge-column.js'
+import { gateSeed } from '../compare/faults/is-gate.js'
+import { type Cell, columnResultsOf, formatCellShare, judgeColumn } from '../compare/faults/matrix/judge-column.js'
 import { isKnownDifference } from '../compare/faults/matrix/known-differences.js'
 import { isRecorded } from '../compare/faults/matrix/recording.js'
 import { experimentOf } from '../compare/faults/matrix/run-column.js'
@@ -19,15 +20,15 @@ const judged: Cell[] = []
 for (const column of open.filter(isRecorded))
   t.test(`workloads behave as on upstream: ${column.id}`, async t => {
     const experiment = experimentOf(column)
-    const run = await Probes.run(experiment, new SimulatedPlane(experiment, 1))
+    const run = await Probes.run(experiment, new SimulatedPlane(experiment, gateSeed))
     results.set(column.id, columnResultsOf(column.id, run))
     const openCells = judgeColumn(column, results, true).filter(cell => !isSealed(cell))
     judged.push(...openCells)
-    const cells = openCells.filter(cell => !isKnownDifference(cell, 'simulator'))
+    const cells = openCells.filter(cell => !isKnownDifference(cell))
     t.strictSame(
       cells.flatMap(({ row, details }) => details.map(detail => `${row}: ${detail}`)),
       []
     )
   })
 
-t.test('the known differences are reported as misses', async t => t.comment(formatCellMisses(judged, 'simulator')))
+t.test('the share of matching cells is printed', async t => t.comment(formatCellShare(judged, true)))

@@ -1,28 +1,31 @@
 // Runs the probes of `npm run compare -- faults` in the simulator, and expects the results that were recorded on
-// upstream.
+// upstream. Only the known differences may differ.
 
 import t from 'tap'
-import { checkProbes } from '../compare/faults/check-probes.js'
-import { type Experiment, Probes } from '../compare/faults/experiment.js'
 import { experiments } from '../compare/faults/experiments/index.js'
+import { gateSeed } from '../compare/faults/is-gate.js'
+import { knownDifferences } from '../compare/faults/known-differences.js'
 import { SimulatedPlane } from '../compare/faults/planes/simulator.js'
+import { matchesSomeRun, probesOf, readRecording } from '../compare/faults/results.js'
+import { runSimulated } from '../compare/faults/run-simulated.js'
+import { formatShare } from '../support/shares.js'
 
-const renewalS = 10
-
-/**
- * A silent API server leaves the Service 10 to 20 s after the fault, depending on when it last renewed its lease.
- * The seed decides how long placing the leaders takes, so this starts the experiment at a fixed time after a renewal.
- */
-const afterRenewal = (experiment: Experiment): Experiment => ({
-  ...experiment,
-  async run(probe) {
-    await probe.plane.sleep(renewalS - (probe.plane.nowS() % renewalS) + 3)
-    await experiment.run(probe)
-  }
-})
+const recording = readRecording()
+const verdicts: boolean[] = []
 
 for (const experiment of experiments.filter(SimulatedPlane.canRun))
   t.test(`clients see what they see on upstream: ${experiment.name}`, async t => {
-    const timed = /^API server, (kill|pause|partition)$/.test(experiment.name) ? afterRenewal(experiment) : experiment
-    checkProbes(t, experiment.name, await Probes.run(timed, new SimulatedPlane(experiment, 1)))
+    const results = await runSimulated(experiment, gateSeed)
+    const recorded = probesOf(recording, experiment.name)
+    const names = recorded.map(([name]) => name)
+    t.strictSame(Object.keys(results).sort(), names.sort(), 'upstream has a result for each probe')
+    for (const [name, upstream] of recorded) {
+      const isMatch = matchesSomeRun(results[name], upstream)
+      verdicts.push(isMatch)
+      if (!knownDifferences.includes(name)) t.ok(isMatch, name, { upstream, kabuki: results[name] })
+    }
   })
+
+t.test('the share of matching probes is printed', async t => {
+  t.comment(formatShare(verdicts.filter(Boolean).length, verdicts.length, 'probes in the simulator'))
+})

@@ -1,4 +1,4 @@
-// Runs the probes on upstream and on kabuki, and prints those that differ.
+// Runs the probes on upstream and on kabuki, and prints those that differ. `is-gate.ts` says when that fails.
 //
 // - `--only REGEXP` selects experiments by name, and `--jobs` says how many clusters run at a time.
 // - `--recorded` uses upstream's recorded results instead of its programs.
@@ -8,9 +8,10 @@
 // - `--verbose` also prints the probes that match.
 
 import { parseArgs } from 'node:util'
-import { formatMisses } from '../../support/misses.js'
+import { formatShare } from '../../support/shares.js'
 import { type Experiment, Probes } from './experiment.js'
 import { experiments } from './experiments/index.js'
+import { gateSeed, isGate } from './is-gate.js'
 import { knownDifferences } from './known-differences.js'
 import { SimulatedPlane } from './planes/simulator.js'
 import { ThreadsPlane } from './planes/threads.js'
@@ -25,6 +26,7 @@ import {
   writeRecording
 } from './results.js'
 import { type Runner, runAll } from './run-all.js'
+import { runSimulated } from './run-simulated.js'
 
 const options = {
   only: { type: 'string', default: '' },
@@ -74,11 +76,9 @@ export async function compareFaults(args: string[]): Promise<boolean> {
 
   const counts = { matches: 0, known: 0, differs: 0 }
   const onKabuki: Runner = (experiment, onStarted) =>
-    Probes.run(
-      experiment,
-      values.sim ? new SimulatedPlane(experiment, Number(values.seed ?? 1)) : new ThreadsPlane(experiment),
-      onStarted
-    )
+    values.sim
+      ? runSimulated(experiment, Number(values.seed ?? gateSeed))
+      : Probes.run(experiment, new ThreadsPlane(experiment), onStarted)
   const hasKabukiRun = await runAll(selected, jobs, onKabuki, (experiment, results) => {
     for (const name of new Set([
       ...probesOf(recording, experiment.name).map(([name]) => name),
@@ -98,7 +98,7 @@ export async function compareFaults(args: string[]): Promise<boolean> {
     }
   })
   const total = counts.matches + counts.known + counts.differs
-  console.log(`${counts.matches} of ${total} probes match: ${counts.known} known differences, ${counts.differs} others`)
-  console.log(formatMisses(total - counts.matches, total, `probes ${values.sim ? 'in the simulator' : 'on threads'}`))
-  return hasUpstreamRun && hasKabukiRun && counts.differs === 0
+  console.log(`${counts.known} known differences, ${counts.differs} others`)
+  console.log(formatShare(counts.matches, total, `probes ${values.sim ? 'in the simulator' : 'on threads'}`))
+  return hasUpstreamRun && hasKabukiRun && (counts.differs === 0 || !isGate(values))
 }

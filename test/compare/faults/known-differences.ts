@@ -1,4 +1,4 @@
-// Lists the probes whose results differ on purpose. docs/reference/fidelity/failures.md gives the reasons.
+// Lists the probes that are known to differ from upstream. docs/reference/fidelity/failures.md gives the reasons.
 
 export const knownDifferences: readonly string[] = [
   'API server, partition: a new pod is bound',

@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
+import { isGate } from './is-gate.js'
 import { knownDifferences } from './known-differences.js'
 import { isVarying, matchesSomeRun, readRecording, resultsMatch } from './results.js'
 
@@ -34,6 +35,11 @@ t.test('a result that varies upstream must match one whole run', async t => {
   t.notOk(matchesSomeRun({ status: 504, seconds: 0 }, runs))
   t.notOk(matchesSomeRun(undefined, []))
   t.ok(matchesSomeRun({ seconds: 16 }, [{ seconds: 9 }, { seconds: 26 }]))
+})
+
+t.test('only the simulator with the seed of the lists is a gate', async t => {
+  const runs = [{ sim: true }, { sim: true, seed: '1' }, { sim: true, seed: '2' }, { seed: '1' }, {}]
+  t.strictSame(runs.map(isGate), [true, true, false, false, false])
 })
 
 t.test('each known difference is a recorded probe, and the fidelity page names it', async t => {

@@ -1,23 +1,27 @@
-// Times ordinary operations on kabuki, and prints them beside upstream's recorded times.
+// Times ordinary operations on kabuki, and prints them beside upstream's recorded times. `../faults/is-gate.ts` says
+// when a difference fails.
 //
 // - `--only REGEXP` selects batches by name, and `--jobs` says how many clusters run at a time.
 // - `--sim` runs kabuki in the simulator, with `--seed`.
 // - `--record` replaces upstream's times, and does not run kabuki.
 
 import { parseArgs } from 'node:util'
+import { formatShare } from '../../support/shares.js'
 import { Probes } from '../faults/experiment.js'
+import { gateSeed, isGate } from '../faults/is-gate.js'
 import { SimulatedPlane } from '../faults/planes/simulator.js'
 import { ThreadsPlane } from '../faults/planes/threads.js'
 import { upstreamPrograms } from '../faults/planes/upstream-commands.js'
 import { requireUpstream, runOnUpstream } from '../faults/record-upstream.js'
 import { type Runner, runAll } from '../faults/run-all.js'
+import { knownDifferences } from './known-differences.js'
 import { batches } from './operations.js'
-import { closeShareMin, isClose, readTimes, writeTimes } from './recording.js'
+import { isClose, readTimes, writeTimes } from './recording.js'
 
 const options = {
   only: { type: 'string', default: '' },
   jobs: { type: 'string', default: '1' },
-  seed: { type: 'string', default: '1' },
+  seed: { type: 'string', default: String(gateSeed) },
   sim: { type: 'boolean' },
   record: { type: 'boolean' }
 } as const
@@ -41,18 +45,23 @@ export async function comparePace(args: string[]): Promise<boolean> {
   if (selected.length === 0) throw new Error('no batch is selected')
   if (values.record) return record(selected, jobs)
   const upstream = readTimes().seconds
-  const verdicts: boolean[] = []
+  const differing: string[] = []
+  let total = 0
   const planeFor = batch => (values.sim ? new SimulatedPlane(batch, Number(values.seed)) : new ThreadsPlane(batch))
   const onKabuki: Runner = (batch, onStarted) => Probes.run(batch, planeFor(batch), onStarted)
   console.log('upstream   kabuki')
   const hasRun = await runAll(selected, jobs, onKabuki, (_, results) => {
     for (const [name, seconds] of secondsOf(results)) {
-      verdicts.push(isClose(seconds, upstream[name]))
+      const isMatch = isClose(seconds, upstream[name])
+      total++
+      if (!isMatch) differing.push(name)
       const times = [upstream[name], seconds].map(time => `${time?.toFixed(1)} s`.padStart(8))
-      console.log(`${times.join(' ')}  ${verdicts.at(-1) ? ' ' : '✗'} ${name}`)
+      console.log(`${times.join(' ')}  ${isMatch ? ' ' : '✗'} ${name}`)
     }
   })
-  const closeCount = verdicts.filter(Boolean).length
-  console.log(`${closeCount} of ${verdicts.length} operations are within 15% or 2 s of upstream`)
-  return hasRun && closeCount >= closeShareMin * verdicts.length
+  const unknown = isGate(values) ? differing.filter(name => !knownDifferences.includes(name)) : []
+  for (const name of unknown) console.log(`differs, and is not in known-differences.ts: ${name}`)
+  const subject = `times of operations ${values.sim ? 'in the simulator' : 'on threads'}`
+  console.log(formatShare(total - differing.length, total, subject))
+  return hasRun && unknown.length === 0
 }

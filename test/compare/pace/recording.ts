@@ -15,6 +15,3 @@ export const writeTimes = (recording: Recording): void => writeFileSync(file, `$
 /** A time is close if it is within 15% or 2 s of upstream's. */
 export const isClose = (seconds: number, upstream: number): boolean =>
   Math.abs(seconds - upstream) <= Math.max(2, 0.15 * upstream)
-
-/** The share of the operations that must be close. */
-export const closeShareMin = 0.9

@@ -24,8 +24,7 @@ export const longJobs: readonly Job[] = parts.flatMap(part =>
       command: [node, 'dist/test/support/runner/main.js', file],
       variables: { ...longVariables, TAP_TIMEOUT: String(timeoutMsOf(part) / 1000) },
       missing: usesClusterHarness(file) && noKubectl,
-      isBackground: part.isBackground,
-      runsAlone: part.runsAlone
+      lane: part.lane
     }))
 )
 
@@ -64,15 +63,16 @@ const matrixColumns = [
   'link to node cut',
   'all disks slow'
 ]
-const compare = (...args: string[]): Job['command'] => [node, 'dist/test/compare/compare.js', ...args]
+const reportOnThreads = (name: string, ...args: string[]): Job =>
+  step(`compare-${name}`, [node, 'dist/test/compare/compare.js', name, ...args], { isReport: true, lane: 'alone' })
 
 const conformanceJobs = kubernetesVersions.map(version => {
   const program = join(tools, `e2e-${version}.test`)
   return step(`conformance-${version}`, [node, 'dist/test/compare/conformance.js', program], {
     variables: { KABUKI_KUBERNETES_VERSION: version },
     missing: !existsSync(program) && `there is no e2e-${version}.test`,
-    // Its load grows for a minute, so several would start at once, and starve their stores into elections.
-    isSerial: true
+    // It fills the machine. Further load starves its stores into elections, during which specs get a 504.
+    lane: 'alone'
   })
 })
 
@@ -83,17 +83,18 @@ export const releaseJobs: readonly Job[] = [
     variables: existsSync(prometheus) ? { KABUKI_PROMETHEUS: prometheus } : {},
     // The user nobody skips these tests, and root then runs them. The long tests report it if root cannot either.
     maySkip: /needs root|\/dev\/fuse|NO CGROUP/,
-    runsAlone: true
+    lane: 'alone'
   }),
   soak,
-  step('compare-faults', compare('faults', '--recorded'), { runsAlone: true }),
-  step('compare-matrix', compare('matrix', '--only', `^lifecycles/(${matrixColumns.join('|')})$`), { runsAlone: true }),
   ...conformanceJobs,
   ...longJobs,
   step(
     'tarball',
     inEmptyFolder('npm pack --silent "$0"; echo {} >package.json; npm install ./*.tgz; npx --no-install kabuki demo')
-  )
+  ),
+  reportOnThreads('faults', '--recorded'),
+  reportOnThreads('matrix', '--only', `^lifecycles/(${matrixColumns.join('|')})$`),
+  reportOnThreads('pace', '--jobs', '2')
 ]
 
 /** Selects jobs by their part or by the start of their name. Without words, it selects all. */
@@ -104,6 +105,6 @@ export function selectJobs(jobs: readonly Job[], words: readonly string[]): read
   const unknown = words.find(word => !jobs.some(job => matches(job, word)))
   if (unknown === undefined)
     return words.length === 0 ? jobs : jobs.filter(job => words.some(word => matches(job, word)))
-  console.error(`There is no part "${unknown}". Use one of these: ${names.join(', ')}.`)
+  console.error(`There is no job "${unknown}". Use the start of a test's path, or one of these: ${names.join(', ')}.`)
   return process.exit(2)
 }

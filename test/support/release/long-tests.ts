@@ -1,4 +1,4 @@
-// `npm run test:long [-- PART…]` runs the long tests on the working tree. `--parts` prints the parts' names as JSON.
+// `npm run test:long [-- PART|PATH…]` runs the long tests on the working tree. `--parts` prints the parts as JSON.
 
 import { readFileSync, rmSync } from 'node:fs'
 import { parseArgs } from 'node:util'
@@ -17,7 +17,7 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () =>
 const folder = 'dist/cache/long-tests'
 rmSync(folder, { recursive: true, force: true })
 const jobs = selectJobs(longJobs, positionals)
-const attempts = await runRecorded(jobs, { file: `${folder}/results.json`, logFolder: folder, print: console.log })
+const attempts = await runRecorded(jobs, { folder, print: console.log })
 for (const [name, [{ result, log }]] of Object.entries(attempts))
   if (result === 'failed') console.log(`\n# ${name}\n${readFileSync(log, 'utf8')}`)
 console.log(`\n${formatTable(jobs, attempts)}\n\nThe run took ${formatSeconds(Math.round(process.uptime()))}.`)

@@ -1,17 +1,17 @@
 // Tests the release check's results with small jobs that go through the real TAP reporter.
 
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { afterFile } from '../after-file.js'
-import { formatMisses } from '../misses.js'
+import { formatShare } from '../shares.js'
 import { testdir } from '../testdir.js'
 import { runRecorded } from './recorded-run.js'
-import { attemptsOn, formatTable, resultOf, unallowedSkips } from './results.js'
-import { currentRevision, hasSourceChanged, resultsFile } from './revision.js'
+import { formatTable, resultOf, resultOfGates, unallowedSkips } from './results.js'
+import { currentRevision, hasSourceChanged } from './revision.js'
 
 const runner = fileURLToPath(new URL('../runner/main.js', import.meta.url))
 const scripts = mkdtempSync(join(tmpdir(), 'kabuki-jobs-'))
@@ -24,7 +24,6 @@ function job(name: string, script: string, more = {}) {
 }
 const prints = (line: string) => `console.log('${line}\\n# { total: 1 }');`
 const print = () => {}
-const savedIn = (folder: string) => ({ file: join(folder, 'results.json'), logFolder: folder })
 
 t.test('a job passes only if it finishes without a failure or a missing prerequisite', async t => {
   const rows = [
@@ -37,49 +36,53 @@ t.test('a job passes only if it finishes without a failure or a missing prerequi
     [job('cannot start', prints('ok 1 - a'), { missing: 'there is no go' }), 'not run']
   ]
   const jobs = rows.map(([job]) => job)
-  const attempts = await runRecorded(jobs, { ...savedIn(testdir(t)), print })
+  const attempts = await runRecorded(jobs, { folder: testdir(t), print })
   for (const [job, result] of rows) t.equal(resultOf([job], attempts), result, job.name)
   t.equal(resultOf([jobs[0], job('never started', '')], attempts), 'not run')
   t.match(formatTable(jobs, attempts), /^skips +not run +0 of 1 .*there is no wine.*there is no go/ms)
 })
 
-t.test('a second run repeats only what has not passed, and still reports the failure', async t => {
+t.test('a failed job runs again only on another revision, and its failure stays listed', async t => {
   const folder = testdir(t)
-  const [runs, fix] = [`${folder}/runs`, `${folder}/fix`]
+  const runs = `${folder}/runs`
+  const fix = `${folder}/fix`
   const jobs = [
     job('steady', `fs.appendFileSync(${JSON.stringify(runs)}, 'x'); ${prints('ok 1 - a')}`),
-    job('flaky', `if (fs.existsSync(${JSON.stringify(fix)})) ${prints('ok 1 - a')}`)
+    job('broken', `if (fs.existsSync(${JSON.stringify(fix)})) ${prints('ok 1 - a')}`)
   ]
-  t.equal(resultOf(jobs, await runRecorded(jobs, { ...savedIn(folder), print })), 'failed')
+  t.equal(resultOf(jobs, await runRecorded(jobs, { folder, print, revision: 'aaa' })), 'failed')
   writeFileSync(fix, '')
-  const attempts = await runRecorded(jobs, { ...savedIn(folder), print })
+  t.equal(resultOf(jobs, await runRecorded(jobs, { folder, print, revision: 'aaa', repeatsOlder: true })), 'failed')
+  const attempts = await runRecorded(jobs, { folder, print, revision: 'bbb' })
   t.equal(readFileSync(runs, 'utf8'), 'x')
-  t.match(formatTable(jobs, attempts), /^flaky +passed .*^flaky failed before it passed/ms)
+  t.match(formatTable(jobs, attempts), /^broken +passed .*^broken failed on aaa/ms)
+})
+
+t.test('a job that lacked a prerequisite runs again on the same revision', async t => {
+  const options = { folder: testdir(t), print, revision: 'aaa' }
+  const complete = job('needs go', prints('ok 1 - a'))
+  await runRecorded([{ ...complete, missing: 'there is no go' }], options)
+  t.equal(resultOf([complete], await runRecorded([complete], options)), 'passed')
 })
 
 t.test('a pass is kept across commits until its part is repeated, and the table names its commit', async t => {
   const folder = testdir(t)
-  const first = { commit: 'aaa', source: 'a', node: '24.0.0' }
-  const second = { commit: 'bbb', source: 'b', node: '24.0.0' }
   const jobs = [job('one', prints('ok 1 - a'), { part: 'pair' }), job('two', prints('ok 1 - a'), { part: 'pair' })]
-  await runRecorded(jobs, { ...savedIn(folder), print, revision: first })
+  await runRecorded(jobs, { folder, print, revision: 'aaa' })
 
-  const kept = await runRecorded(jobs, { ...savedIn(folder), print, revision: second })
+  const kept = await runRecorded(jobs, { folder, print, revision: 'bbb' })
   t.equal(kept.one.length, 1, 'the job does not run again')
-  t.match(formatTable(jobs, kept), /^pair +passed +2 of 2 .* aaa, Node 24.0.0$/m)
-  t.equal(resultOf(jobs, attemptsOn(second, kept)), 'not run', 'the pass is not on the new source')
-  t.equal(resultOf(jobs, attemptsOn({ ...first, node: '26.0.0' }, kept)), 'not run', 'nor is it on another Node')
+  t.match(formatTable(jobs, kept), /^pair +passed +2 of 2 .* aaa$/m)
 
-  const half = await runRecorded([jobs[0]], { ...savedIn(folder), print, revision: second, repeatsOlder: true })
-  t.match(formatTable(jobs, half), / aaa, /, 'a part is as old as its oldest pass')
-  const whole = await runRecorded(jobs, { ...savedIn(folder), print, revision: second, repeatsOlder: true })
-  t.match(formatTable(jobs, whole), / bbb, /)
-  t.equal(whole.one.length, 2, 'a job that passed on this source is not repeated')
+  const half = await runRecorded([jobs[0]], { folder, print, revision: 'bbb', repeatsOlder: true })
+  t.match(formatTable(jobs, half), / aaa$/m, 'a part is as old as its oldest pass')
+  const whole = await runRecorded(jobs, { folder, print, revision: 'bbb', repeatsOlder: true })
+  t.match(formatTable(jobs, whole), / bbb$/m)
+  t.equal(whole.one.length, 2, 'a job that passed on this revision is not repeated')
 
   const broken = job('one', prints('not ok 1 - a'), { part: 'pair' })
-  const third = { commit: 'ccc', source: 'c', node: '24.0.0' }
-  const failed = await runRecorded([broken], { ...savedIn(folder), print, revision: third, repeatsOlder: true })
-  t.match(formatTable(jobs, failed), /^pair +failed +1 of 2 .* bbb, /m, 'an older pass does not hide a failure')
+  const failed = await runRecorded([broken], { folder, print, revision: 'ccc', repeatsOlder: true })
+  t.match(formatTable(jobs, failed), /^pair +failed +1 of 2 .* bbb$/m, 'an older pass does not hide a failure')
 })
 
 t.test('a result is not saved if the source has changed meanwhile', async t => {
@@ -87,27 +90,23 @@ t.test('a result is not saved if the source has changed meanwhile', async t => {
   const checkSource = () => {
     throw new Error('changed')
   }
-  await t.rejects(
-    runRecorded([job('passes', prints('ok 1 - a'))], { ...savedIn(folder), print, checkSource }),
-    /changed/
-  )
-  t.strictSame(await runRecorded([], { ...savedIn(folder), print }), {})
+  await t.rejects(runRecorded([job('passes', prints('ok 1 - a'))], { folder, print, checkSource }), /changed/)
+  t.strictSame(await runRecorded([], { folder, print }), {})
 })
 
 t.test("a job does not inherit the folders that npm chose for the check's own user", async t => {
   t.intercept(process, 'env', { value: { ...process.env, npm_config_cache: 'private' } })
   const jobs = [job('packs', `if (!process.env.npm_config_cache) ${prints('ok 1 - a')}`)]
-  t.equal(resultOf(jobs, await runRecorded(jobs, { ...savedIn(testdir(t)), print })), 'passed')
+  t.equal(resultOf(jobs, await runRecorded(jobs, { folder: testdir(t), print })), 'passed')
 })
 
 t.test('the jobs of a run share a folder, which a later run on other source does not see', async t => {
-  const saved = { ...savedIn(testdir(t)), print }
+  const saved = { folder: testdir(t), print }
   const packs = "fs.writeFileSync(process.env.TEST_RUN_FOLDER + '/tarball', '', { flag: 'wx' });"
   const reads = "fs.readFileSync(process.env.TEST_RUN_FOLDER + '/tarball');"
-  for (const source of ['a', 'b']) {
-    const revision = { commit: source, source, node: '26.0.0' }
-    const jobs = [packs, reads].map((script, at) => job(`${source}${at}`, script + prints('ok 1'), { isSerial: true }))
-    t.equal(resultOf(jobs, await runRecorded(jobs, { ...saved, revision })), 'passed', source)
+  for (const revision of ['a', 'b']) {
+    const jobs = [packs, reads].map((script, at) => job(revision + at, script + prints('ok 1'), { lane: 'alone' }))
+    t.equal(resultOf(jobs, await runRecorded(jobs, { ...saved, revision })), 'passed', revision)
   }
 })
 
@@ -118,26 +117,33 @@ t.test('a missing prerequisite counts unless the user allows it', async t => {
   t.strictSame(unallowedSkips(attempts, '.'), [])
 })
 
-t.test('a known difference from upstream fails no job, but the table reports it as a miss', async t => {
-  const compares = (name: string, count: number) =>
-    job(name, prints(`    # ${formatMisses(count, 9, 'cells')}\\nok 1 - a`))
-  const jobs = [compares('differs', 2), compares('matches', 0)]
-  const attempts = await runRecorded(jobs, { ...savedIn(testdir(t)), print })
-  t.equal(resultOf(jobs, attempts), 'passed')
-  t.match(
-    formatTable(jobs, attempts),
-    /^differs +missed .*\n {2}2 of 9 cells differ from upstream\nmatches +passed .*$/m
+t.test('the table shows gates and reports apart with their shares, and only gates decide the result', async t => {
+  const compares = prints(`    # ${formatShare(7, 9, 'cells')}\\nok 1 - a`)
+  const jobs = [
+    job('races', compares, { isReport: true }),
+    job('crashes', prints('not ok 1 - a'), { isReport: true }),
+    job('repeats', compares)
+  ]
+  const attempts = await runRecorded(jobs, { folder: testdir(t), print })
+  const rows = formatTable(jobs, attempts).split('\n').slice(0, 8)
+  t.strictSame(
+    rows.map(row => row.replace(/^(\w+) +(\w+).*/, '$1 $2')),
+    [
+      'GATE RESULT',
+      'repeats passed',
+      '  7 of 9 cells (78%) match upstream',
+      '',
+      'REPORT RESULT',
+      'races ran',
+      '  7 of 9 cells (78%) match upstream',
+      'crashes failed'
+    ]
   )
+  t.equal(resultOfGates(jobs, attempts), 'passed')
+  t.equal(resultOfGates([{ ...jobs[1], isReport: false }], attempts), 'failed')
 })
 
-t.test('the results of another version do not count', async t => {
-  const saved = { ...savedIn(testdir(t)), print }
-  await runRecorded([job('passes', prints('ok 1 - a'))], { ...saved, version: '1.0.0' })
-  t.strictSame(Object.keys(await runRecorded([], { ...saved, version: '1.0.0' })), ['passes'])
-  t.strictSame(await runRecorded([], { ...saved, version: '1.1.0' }), {})
-})
-
-t.test('the results are no change of the source, whether they are committed or not', async t => {
+t.test('an edit changes the source, whether it is committed or not', async t => {
   const checkout = testdir(t, { 'code.ts': '' })
   const git = (...args: string[]) =>
     execFileSync('git', ['-c', 'user.name=test', '-c', 'user.email=test@example.com', ...args], { cwd: checkout })
@@ -145,19 +151,12 @@ t.test('the results are no change of the source, whether they are committed or n
     git('add', '.')
     git('commit', '-m', 'Change')
   }
-  const results = join(checkout, resultsFile)
-  mkdirSync(dirname(results), { recursive: true })
-  writeFileSync(results, '')
   git('init', '-q')
   commit()
   const revision = currentRevision(checkout)
-  for (const [file, isSource] of [
-    [results, false],
-    [join(checkout, 'code.ts'), true]
-  ] as const) {
-    writeFileSync(file, 'changed')
-    t.equal(hasSourceChanged(revision, checkout), isSource, 'before the commit')
-    commit()
-    t.equal(hasSourceChanged(revision, checkout), isSource, 'after the commit')
-  }
+  t.notOk(hasSourceChanged(revision, checkout))
+  writeFileSync(join(checkout, 'code.ts'), 'changed')
+  t.ok(hasSourceChanged(revision, checkout), 'before the commit')
+  commit()
+  t.ok(hasSourceChanged(revision, checkout), 'after the commit')
 })

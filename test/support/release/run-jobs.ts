@@ -11,27 +11,28 @@ import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Attempt, judge, type NamedJob } from './results.js'
 
+/**
+ * - A job in the `background` has no limits in real time, so its result does not depend on how fast it runs.
+ * - A job that runs `alone` fills the machine or has short timeouts, so only background jobs run beside it.
+ */
+export type Lane = 'background' | 'alone'
+
 export interface Job extends NamedJob {
   readonly command: readonly [string, ...string[]]
   readonly variables?: Readonly<Record<string, string>>
   /** A missing prerequisite, which keeps the job from starting. */
   readonly missing?: string | false
   readonly maySkip?: RegExp
-  /** The job fills the machine at times, so only background jobs run beside it. */
-  readonly runsAlone?: boolean
-  /** Jobs with this flag run one after another, beside the others. */
-  readonly isSerial?: boolean
-  /** The job's result does not depend on how fast it runs. */
-  readonly isBackground?: boolean
+  /** Without a lane, the job runs beside others. */
+  readonly lane?: Lane
 }
 
 const hourMs = 3_600_000
 /** A background job may get almost no processor time for as long as the others run. */
-export const timeoutMsOf = ({ isBackground }: Pick<Job, 'isBackground'>): number => (isBackground ? 3 : 1) * hourMs
-/** Each running job has a slot, whose number it gets in TAP_JOB_ID. Background and serial jobs have their own. */
+export const timeoutMsOf = ({ lane }: Pick<Job, 'lane'>): number => (lane === 'background' ? 3 : 1) * hourMs
+/** Each running job has a slot, whose number it gets in TAP_JOB_ID. Background jobs have their own. */
 const slots = Array.from({ length: Math.min(7, 3 * availableParallelism()) }, (_, slot) => slot)
 const backgroundSlots = [7, 8]
-const serialSlot = 9
 const sampleMs = 5_000
 const spareCoresMin = 0.9
 const lowestPriority = 19
@@ -53,17 +54,14 @@ export async function runJobs(
   const run: Run = async (job, slot) => onEnd(job, await runJob(job, slot, logFolder, sharedFolder))
   for (const job of jobs) if (job.missing) onEnd(job, { result: 'not run', seconds: 0, missing: [job.missing] })
   const runnable = jobs.filter(job => !job.missing)
-  const background = runnable.filter(job => job.isBackground).values()
+  const { background = [], alone = [], shared = [] } = Object.groupBy(runnable, ({ lane }) => lane ?? 'shared')
+  const backgroundQueue = background.values()
   const runBackground = async (slot: number): Promise<void> => {
-    for (const job of background) await run(job, slot)
-  }
-  const foreground = runnable.filter(job => !job.isBackground && !job.runsAlone && !job.isSerial)
-  const runSerial = async (): Promise<void> => {
-    for (const job of runnable) if (job.isSerial) await run(job, serialSlot)
+    for (const job of backgroundQueue) await run(job, slot)
   }
   const runForeground = async (): Promise<void> => {
-    await Promise.all([runSerial(), runSideBySide(foreground, run)])
-    for (const job of runnable) if (job.runsAlone) await run(job, 0)
+    await runSideBySide(shared, run)
+    for (const job of alone) await run(job, 0)
   }
   await Promise.all([...backgroundSlots.map(runBackground), runForeground()])
 }
@@ -125,7 +123,7 @@ async function runJob(job: Job, slot: number, logFolder: string, sharedFolder: s
   const inherited = Object.fromEntries(Object.entries(process.env).filter(([name]) => !npmOwnSettings.test(name)))
   const env = { ...inherited, TAP_JOB_ID: String(slot), TEST_RUN_FOLDER: sharedFolder, ...variables }
   const child = spawn(command[0], command.slice(1), { env, stdio: ['ignore', output, output], detached: true })
-  if (job.isBackground) lowerPriority(child.pid as number)
+  if (job.lane === 'background') lowerPriority(child.pid as number)
   const endGroup = (signal: NodeJS.Signals): void => {
     try {
       process.kill(-(child.pid as number), signal)

@@ -32,7 +32,7 @@ export class Report {
   readonly #counts: Counts = { pass: 0, fail: 0, skip: 0 }
   readonly #failures: Failure[] = []
   readonly #missingPrerequisites = new Set<string>()
-  readonly #misses: string[] = []
+  readonly #shares: string[] = []
 
   addFile({ file, failures, seconds, cpuSeconds }: FileResult): void {
     const path = sourcePathOf(file)
@@ -42,8 +42,8 @@ export class Report {
     this.#cpuSeconds += cpuSeconds ?? 0
   }
 
-  addOutput({ counts, missingPrerequisites, misses }: TapOutput): void {
-    this.#misses.push(...misses)
+  addOutput({ counts, missingPrerequisites, shares }: TapOutput): void {
+    this.#shares.push(...shares)
     for (const name of ['pass', 'fail', 'skip'] as const) this.#counts[name] += counts?.[name] ?? 0
     for (const reason of missingPrerequisites) this.#missingPrerequisites.add(reason)
   }
@@ -61,7 +61,7 @@ export class Report {
     const allowed = missing.filter(maySkip).map(reason => `- ${reason}`)
     const required = missing.filter(reason => !maySkip(reason)).map(reason => `A prerequisite is missing: ${reason}`)
     const failures = [...this.#failures.map(formatFailure), ...required]
-    if (this.#misses.length > 0) console.log(`\n${this.#misses.join('\n')}`)
+    if (this.#shares.length > 0) console.log(`\n${this.#shares.join('\n')}`)
     if (allowed.length > 0) console.log(`\nSkipped for missing prerequisites:\n${allowed.join('\n')}`)
     if (failures.length > 0) console.log(`\nWhat failed:\n\n${failures.join('\n\n')}`)
     const { pass, fail, skip } = this.#counts

@@ -1,7 +1,7 @@
-// Reads the TAP that one process prints, and keeps its counts, its failures, its misses and its reasons for
-// skipping.
+// Reads the TAP that one process prints, and keeps its counts, its failures, its shares of results that match
+// upstream, and its reasons for skipping.
 
-import { findMisses } from '../misses.js'
+import { findShares } from '../shares.js'
 
 export interface Counts {
   pass: number
@@ -24,7 +24,7 @@ export class TapOutput {
   hasFailed = false
   readonly failures: Failure[] = []
   readonly missingPrerequisites = new Set<string>()
-  readonly misses: string[] = []
+  readonly shares: string[] = []
   /** The enclosing subtests, by depth. */
   readonly #names: string[] = []
   /** The failure whose details are being read. */
@@ -72,7 +72,7 @@ export class TapOutput {
   }
 
   #readDetail(line: string): void {
-    if (this.#current === undefined) this.misses.push(...findMisses(line))
+    if (this.#current === undefined) this.shares.push(...findShares(line))
     this.#current?.details.push(line)
     if (line.trim() === '...') this.#current = undefined
   }

@@ -1,5 +1,5 @@
-// Runs the matrix on kabuki, and prints the cells that differ from upstream's recorded runs. It fails if one of them
-// is not a known difference.
+// Runs the matrix on kabuki, and prints the cells that differ from upstream's recorded runs. `../is-gate.ts` says
+// when that fails. Sealed cells are always a report.
 //
 // - `--only REGEXP` selects columns by `SHEET/NAME`, and `--jobs` says how many clusters run at a time.
 // - `--sim` runs kabuki in the simulator, with `--seed`.
@@ -12,12 +12,13 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { Probes } from '../experiment.js'
+import { gateSeed, isGate } from '../is-gate.js'
 import { SimulatedPlane } from '../planes/simulator.js'
 import { ThreadsPlane } from '../planes/threads.js'
 import { requireUpstream, runOnUpstream } from '../record-upstream.js'
 import { type Runner, runAll } from '../run-all.js'
 import { baseline } from './columns.js'
-import { type Cell, columnResultsOf, formatCellMisses, judgeColumn } from './judge-column.js'
+import { type Cell, columnResultsOf, formatCellShare, judgeColumn } from './judge-column.js'
 import { isKnownDifference } from './known-differences.js'
 import { type ColumnResults, isRecorded, readRuns, runsMin, writeRuns } from './recording.js'
 import { experimentOf } from './run-column.js'
@@ -27,7 +28,7 @@ import { type SheetColumn, sheetColumns } from './sheets.js'
 const options = {
   only: { type: 'string', default: '' },
   jobs: { type: 'string', default: '3' },
-  seed: { type: 'string', default: '1' },
+  seed: { type: 'string', default: String(gateSeed) },
   cache: { type: 'string' },
   sim: { type: 'boolean', default: false },
   record: { type: 'boolean' },
@@ -55,22 +56,20 @@ function withCache(folder: string | undefined, run: Runner): Runner {
   }
 }
 
-/** Returns whether only known cells differ. */
-function report(cells: readonly Cell[], host: 'simulator' | 'threads'): boolean {
-  const differing = cells.filter(
-    ({ verdict, counts, column }) => verdict === 'differs' && (counts || column === baseline)
-  )
-  const unknown = differing.filter(cell => !isKnownDifference(cell, host))
+/** Returns whether the cells pass, which those of a report always do. */
+function printDifferences(cells: readonly Cell[], isGated: boolean): boolean {
+  const differing = cells.filter(({ verdict }) => verdict === 'differs')
+  const unknown = isGated ? differing.filter(cell => !isKnownDifference(cell)) : []
   for (const cell of differing) {
-    const verdict = unknown.includes(cell) ? 'differs' : 'differs as known'
+    const isUnknown = unknown.includes(cell)
+    if (!isUnknown && !cell.counts && cell.column !== baseline) continue
+    const verdict = isUnknown ? 'differs, and is not in known-differences.txt' : 'differs'
     console.log([`${verdict}: ${cell.row}, ${cell.column}`, ...cell.details].join('\n  '))
   }
   const counted = cells.filter(({ counts }) => counts)
   const countOf = (wanted: Cell['verdict']): number => counted.filter(({ verdict }) => verdict === wanted).length
   const verdicts = `${countOf('matches')} match, ${countOf('varies')} vary on upstream, ${countOf('differs')} differ`
   console.log(`The fault changes something in ${counted.length} of ${cells.length} cells: ${verdicts}`)
-  console.log(`Differences that are not in ${host}-differences.txt: ${unknown.length}`)
-  console.log(formatCellMisses(cells, host))
   return unknown.length === 0
 }
 
@@ -101,5 +100,7 @@ export async function compareMatrix(args: string[]): Promise<boolean> {
     .filter(({ id, baselineId }) => results.has(id) && results.has(baselineId))
     .flatMap(column => judgeColumn(column, results, values.sim))
   const reported = cells.filter(cell => isSealed(cell) === values.sealed)
-  return report(reported, values.sim ? 'simulator' : 'threads') && hasRun && recorded.length === selected.length
+  const hasPassed = printDifferences(reported, isGate(values) && !values.sealed)
+  console.log(formatCellShare(reported, values.sim))
+  return hasPassed && hasRun && recorded.length === selected.length
 }

@@ -1,6 +1,6 @@
 // Judges each cell of a column against upstream's recorded runs.
 
-import { formatMisses } from '../../../support/misses.js'
+import { formatShare } from '../../../support/shares.js'
 import type { Results } from '../results.js'
 import { type Comparison, compareCell, isAffected, withoutImageEvents } from './cells.js'
 import { baseline } from './columns.js'
@@ -21,14 +21,10 @@ export interface Cell extends Comparison {
 export const columnResultsOf = (id: string, results: Results): ColumnResults =>
   Object.fromEntries(Object.entries(results).map(([name, facts]) => [name.slice(`${id}: `.length), facts as Facts]))
 
-export function formatCellMisses(cells: readonly Cell[], host: 'simulator' | 'threads'): string {
+export function formatCellShare(cells: readonly Cell[], isSimulated: boolean): string {
   const counted = cells.filter(({ counts }) => counts)
-  const differing = counted.filter(({ verdict }) => verdict === 'differs')
-  return formatMisses(
-    differing.length,
-    counted.length,
-    `cells ${host === 'threads' ? 'on threads' : 'in the simulator'}`
-  )
+  const matching = counted.filter(({ verdict }) => verdict === 'matches')
+  return formatShare(matching.length, counted.length, `cells ${isSimulated ? 'in the simulator' : 'on threads'}`)
 }
 
 /** `results` has kabuki's results by the ID of their column, including those without a fault. */
