@@ -2,10 +2,11 @@
 
 import * as path from 'node:path'
 import t from 'tap'
-import { startCluster } from '../../lib/index.js'
 import { testdir } from '../support/testdir.js'
 import { command, runNode, statusOf } from './cli-cluster-harness.js'
+import { useSharedCluster } from './shared-cluster.js'
 
+const cluster = await useSharedCluster()
 const controller = path.resolve('examples/actors/budgets.ts')
 const experiment = {
   manifests: [path.resolve('examples/chaos/manifests/web.yaml')],
@@ -19,9 +20,6 @@ const experiment = {
 }
 
 t.test('an experiment removes the controller that it added, and leaves one that was there before', async t => {
-  t.setTimeout(120_000)
-  const cluster = await startCluster({ nodes: 1 })
-  t.teardown(() => cluster.stop())
   const file = path.join(testdir(t, { 'x.json': JSON.stringify(experiment) }), 'x.json')
   const kabuki = (...args: string[]) => runNode([command, ...args, '--data-dir', cluster.dataDir, '-o', 'json'])
   const run = async () => JSON.parse((await kabuki('chaos', 'run', file, '--out', path.dirname(file))).stdout)
@@ -33,6 +31,7 @@ t.test('an experiment removes the controller that it added, and leaves one that 
   t.equal(await hasController(), false)
 
   t.equal((await kabuki('controller', 'add', controller)).code, 0)
+  t.teardown(() => kabuki('controller', 'remove', 'budgets'))
   t.match((await run()).errors, [/x.json:1: controllers\[0\]: the cluster already has a controller budgets/])
   t.equal(await hasController(), true)
 })

@@ -5,7 +5,9 @@ import t from 'tap'
 import { startCluster } from '../../lib/index.js'
 import { testdir } from '../support/testdir.js'
 import { TestCluster } from './cli-cluster-harness.js'
+import { useSharedCluster } from './shared-cluster.js'
 
+const cluster = await useSharedCluster()
 const pod = {
   apiVersion: 'v1',
   kind: 'Pod',
@@ -55,8 +57,6 @@ t.test(
 )
 
 t.test('reset() removes a dead webhook that has stopped the leaders', { timeout: 200_000 }, async t => {
-  const cluster = await startCluster({ nodes: 1, stores: 1 })
-  t.teardown(() => cluster.stop())
   await cluster.client.create(webhookOnEverything(missingService))
   for (const component of ['scheduler', 'controller-manager', 'worker-1/kubelet']) await cluster.chaos.kill(component)
   await cluster.reset({ faults: true })

@@ -8,7 +8,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { parse } from 'yaml'
 import { type RunningCluster, startCluster } from '../../lib/index.js'
+import { useSharedCluster } from './shared-cluster.js'
 
+const sharedCluster = await useSharedCluster()
 const watchPath = '/api/v1/namespaces/default/configmaps?watch=1'
 const configMap = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } })
 
@@ -29,8 +31,7 @@ async function eventually(isTrue: () => unknown): Promise<void> {
 }
 
 t.test('a stopped API server refuses connections, keeps its watches, and ends them when it is resumed', async t => {
-  const cluster = await startCluster({ nodes: 0, stores: 1 })
-  t.teardown(() => cluster.stop())
+  const cluster = sharedCluster
   const { server, tls } = connectionOf(cluster)
   const session = connect(server, tls).on('error', () => undefined)
   const overHttp2 = session.request({ ':path': watchPath }).on('error', () => undefined)

@@ -1,11 +1,9 @@
 // Tests that a test need not wait for the back-off of the components' informers, and how kube-proxy's informers start.
 
 import t from 'tap'
-import { startCluster } from '../../lib/index.js'
+import { useSharedCluster } from './shared-cluster.js'
 
-const cluster = await startCluster({ threads: 'one', nodes: 1, stores: 1 })
-t.teardown(() => cluster.stop())
-
+const cluster = await useSharedCluster()
 const { client } = cluster
 const createPod = (name: string) =>
   client.create({

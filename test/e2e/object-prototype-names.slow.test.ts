@@ -2,17 +2,14 @@
 // cluster.
 
 import t from 'tap'
-import { Client, type KubernetesObject } from '../../lib/index.js'
-import { TestCluster, until } from './cli-cluster-harness.js'
+import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
+import type { KubernetesObject } from '../../lib/index.js'
+import { kubectlEnv, run, until } from './cli-cluster-harness.js'
+import { useSharedCluster } from './shared-cluster.js'
 
 const name: string = 'constructor'
-const cluster = await TestCluster.up({ args: ['--nodes', '1', '--stores', '1'] })
-const client = new Client(cluster.kubeconfig)
-t.teardown(async () => {
-  client.close()
-  await cluster.end()
-  cluster.remove()
-})
+const cluster = await useSharedCluster()
+const { client } = cluster
 
 const labels = { valueOf: 'a' }
 const container = { name, image: 'nginx', ports: [{ name, containerPort: 80 }] }
@@ -46,10 +43,9 @@ t.test('Object.prototype names work in environment variables, files, ports and t
   await createPod(name, { containers: [mounted], volumes: [{ name, configMap: { name } }] })
   const script =
     'wget -qO /dev/null constructor && echo "$constructor,$__proto__,$toString,$EXPANDED,$(cat /c/constructor /c/__proto__)"'
-  t.equal(
-    await until('the pod serves', () => cluster.kubectlOk('exec', name, '--', 'sh', '-c', script)),
-    'a,b,,$(valueOf)b,ab\n'
-  )
+  const args = [`--kubeconfig=${cluster.kubeconfig}`, 'exec', name, '--', 'sh', '-c', script]
+  const exec = async () => (await run(kubectlPath(), args, kubectlEnv(cluster.dataDir))).stdout
+  t.equal(await until('the pod serves', exec), 'a,b,,$(valueOf)b,ab\n')
 })
 
 t.test('the topology key "constructor" matches no node', async t => {

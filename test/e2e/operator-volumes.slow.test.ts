@@ -4,15 +4,14 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { explore } from '../../lib/testing/explore/runner/index.js'
-import { startCluster } from '../../lib/testing/index.js'
 import { canMount } from '../../lib/testing/run/linux-namespaces.js'
 import { certifyHosts } from '../../lib/testing/run/webhook-services.js'
 import { testdir } from '../support/testdir.js'
 import { binding, crd, deployment, object, role, site } from '../unit/testing/operator-project-fixture.js'
+import { useSharedCluster } from './shared-cluster.js'
 
 const skip = !canMount() && 'this machine allows no mount namespace'
-const cluster = await startCluster({ nodes: 1, threads: 'one' })
-t.teardown(() => cluster.stop())
+const cluster = await useSharedCluster()
 
 const login = object('v1', 'Secret', 'login', { stringData: { token: 'hunter2-hunter2', user: 'ann' } })
 const settings = object('v1', 'ConfigMap', 'settings', { data: { mode: 'fast' }, binaryData: { raw: btoa('bytes') } })
@@ -122,7 +121,8 @@ t.test(
     const first = await cluster.run([process.execPath, '-e', webhookServer, '{dir}'], options)
     await client.until(checks, item => item !== undefined)
     await t.rejects(client.create(site()), /no sites today/)
-    await first.replica({ command: [process.execPath, '-e', webhookServer, '/kabuki-test'] })
+    const second = await first.replica({ command: [process.execPath, '-e', webhookServer, '/kabuki-test'] })
+    t.teardown(() => second.stop())
     await first.stop()
     const { cert, key } = certifyHosts(['hooks.own.svc'], '')
     await client.create({

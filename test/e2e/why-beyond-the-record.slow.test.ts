@@ -1,8 +1,9 @@
 // Tests that `kabuki why` says what an object waits for, although the record no longer has it.
 
 import t from 'tap'
-import { startCluster } from '../../lib/index.js'
+import { useSharedCluster } from './shared-cluster.js'
 
+const cluster = await useSharedCluster()
 const objectOf = (kind, name, fields) => ({
   apiVersion: 'v1',
   kind,
@@ -19,7 +20,7 @@ const filler = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'f'.repe
 const writesMax = 60_000
 const writersCount = 20
 
-async function fillRecord(cluster): Promise<void> {
+async function fillRecord(): Promise<void> {
   const write = async (writer: number, round: number) => {
     const name = `${filler.metadata.name}${writer}`
     const metadata = { name, finalizers: [`${'x'.repeat(60)}.example.com/a`], labels: { round: String(round) } }
@@ -34,12 +35,10 @@ async function fillRecord(cluster): Promise<void> {
 }
 
 t.test('a full record drops the changes of an object, but not what it waits for', { timeout: 400_000 }, async t => {
-  const cluster = await startCluster({ nodes: 1 })
-  t.teardown(() => cluster.stop())
   await cluster.client.apply([held, pod])
   await cluster.client.request('DELETE', '/api/v1/namespaces/default/configmaps/held')
   await cluster.settled()
-  await fillRecord(cluster)
+  await fillRecord()
   t.match((await cluster.why('cm/held')).waiting[0].text, 'until its finalizer example.com/hold is removed')
   t.match((await cluster.why('pod/homeless')).waiting[0].text, /cannot place the pod: .* node affinity\/selector/)
   t.equal((await cluster.why('pod/app=web')).object, 'Pod/default/homeless')

@@ -4,16 +4,23 @@ import t from 'tap'
 
 type Teardown = () => unknown
 
-let collected: Teardown[] | undefined
+/** Only a shared process has these lists. Like tap's teardowns, the newest runs first. */
+let collected: { readonly file: Teardown[]; readonly lastFile: Teardown[] } | undefined
 
-/** Calls a function after the last test of this file. Like tap's teardowns, the newest runs first. */
+/** Calls a function after the last test of this file. */
 export function afterFile(teardown: Teardown): void {
   if (collected === undefined) t.teardown(teardown)
-  else collected.unshift(teardown)
+  else collected.file.unshift(teardown)
 }
 
-/** Returns the list to which the next file of a shared process adds its teardowns. */
-export function collectTeardowns(): readonly Teardown[] {
-  collected = []
+/** Calls a function after the last test of this process. */
+export function afterLastFile(teardown: Teardown): void {
+  if (collected === undefined) t.teardown(teardown)
+  else collected.lastFile.unshift(teardown)
+}
+
+/** From now on, the caller runs the teardowns. */
+export function collectTeardowns(): NonNullable<typeof collected> {
+  collected = { file: [], lastFile: [] }
   return collected
 }

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url'
 import { launchOptions, sustainedLoadOptions } from '../../../lib/runtime/threads/process-launch-tuning.js'
 import { cpuSecondsOf } from './cpu-time.js'
 import { type Report, sourcePathOf } from './report.js'
-import { endTitleOf, type Suite } from './suites.js'
+import { cleanUpSuffix, type Suite } from './suites.js'
 import { TapOutput } from './tap-output.js'
 import { testRoot } from './test-files.js'
 
@@ -66,9 +66,9 @@ async function runSuite(suite: Suite, report: Report): Promise<void> {
   const endFile = (): void => {
     report.addFile({
       file: unfinished.shift(),
-      failures: output.failures.splice(0),
+      failures: output.endFile(),
       seconds: (performance.now() - began.timeMs) / 1000,
-      cpuSeconds: cpuSeconds && cpuSeconds - began.cpuSeconds
+      cpuSeconds: cpuSeconds && Math.max(0, cpuSeconds - began.cpuSeconds)
     })
     began = { timeMs: performance.now(), cpuSeconds }
     deadline?.refresh()
@@ -81,7 +81,7 @@ async function runSuite(suite: Suite, report: Report): Promise<void> {
     if (title === undefined && output.counts === undefined) return
     cpuSeconds = cpuSecondsOf(child.pid) ?? cpuSeconds
     // The last file ends with its process, which can still fail.
-    if (unfinished.length > 1 && title === endTitleOf(unfinished[0])) endFile()
+    if (unfinished.length > 1 && title === unfinished[0] + cleanUpSuffix) endFile()
   })
   const [code, signal] = await once(child, 'exit')
   running.delete(child)

@@ -4,7 +4,15 @@ import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { selectFiles, selectShard } from './select.js'
 import { suitesOf } from './suites.js'
-import { detectsRoot, findTestFiles, hasLongTests, hasOnlyLongTests, isSlow, testRoot } from './test-files.js'
+import {
+  detectsRoot,
+  findTestFiles,
+  hasLongTests,
+  hasOnlyLongTests,
+  isSlow,
+  testRoot,
+  usesSharedCluster
+} from './test-files.js'
 
 t.test('a path selects a folder, a file, or the files that start with it', async t => {
   const log = 'unit/store/raft/log.test.js'
@@ -43,10 +51,8 @@ t.test('each file runs in exactly one process', async t => {
   const files = findTestFiles()
   const suites = suitesOf(files)
   t.strictSame(suites.flatMap(({ files }) => files).sort(), files)
-  const sharedClusterTests = suites.filter(
-    ({ files }) => files.length > 1 && files.some(file => file.startsWith('e2e/'))
-  )
-  t.strictSame(sharedClusterTests, [])
+  const sharing = suites.map(({ files }) => files).filter(files => files.length > 1 && files[0].startsWith('e2e/'))
+  t.strictSame(sharing, [files.filter(usesSharedCluster)], 'end-to-end files share a process only with their cluster')
 })
 
 t.test('each file runs in exactly one shard', async t => {

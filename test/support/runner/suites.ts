@@ -1,5 +1,8 @@
 // Divides test files among processes. Starting a process costs more CPU time than most files need, so the files of a
-// folder share one. The division depends only on the files, so it is the same on every machine.
+// folder share one, as do those that share a cluster. The division is
+// the same on every machine.
+
+import { usesSharedCluster } from './test-files.js'
 
 export interface Suite {
   readonly files: readonly string[]
@@ -7,8 +10,8 @@ export interface Suite {
   readonly isSingleThreaded: boolean
 }
 
-/** In a shared process, a test with this title follows those of the file. */
-export const endTitleOf = (file: string): string => `${file} cleans up`
+/** In a shared process, a test whose title is a file's name and this suffix follows the file's tests. */
+export const cleanUpSuffix = ' cleans up'
 
 interface Row {
   readonly folders: RegExp
@@ -23,7 +26,7 @@ interface Row {
  */
 const rows: readonly Row[] = [
   { folders: /^simulation\/(matrix|probes)/, isIsolated: true, isSingleThreaded: true },
-  { folders: /^e2e\/(chaos-findings|lose-a-leader|request-history)/, isIsolated: true },
+  { folders: /^e2e\/(chaos-findings|lose-a-leader)/, isIsolated: true },
   { folders: /^kubernetes\/apiserver\// },
   { folders: /^(simulation|faults)\//, isSingleThreaded: true },
   { folders: /^(runtime\/sim|tools\/sim-command|hosts\/simulator|observability\/history)\//, isSingleThreaded: true },
@@ -46,9 +49,7 @@ const rowOf = (file: string): Row | undefined => rows.find(({ folders }) => fold
 export function suitesOf(files: readonly string[]): Suite[] {
   return rows.flatMap(row => {
     const own = files.filter(file => rowOf(file) === row)
-    const groups = row.isIsolated ? own.map(file => [file]) : [own]
-    return groups
-      .filter(group => group.length > 0)
-      .map(files => ({ files, isSingleThreaded: row.isSingleThreaded === true }))
+    const groups = Map.groupBy(own, file => (row.isIsolated && !usesSharedCluster(file) ? file : 'shared'))
+    return Array.from(groups.values(), files => ({ files, isSingleThreaded: row.isSingleThreaded === true }))
   })
 }

@@ -2,6 +2,7 @@
 // upstream, and its reasons for skipping.
 
 import { findShares } from '../shares.js'
+import { cleanUpSuffix } from './suites.js'
 
 export interface Counts {
   pass: number
@@ -15,6 +16,7 @@ export interface Failure {
   readonly details: string[]
 }
 
+const longReason = 'only in test:long'
 /** A test that is skipped for another reason lacks a prerequisite. */
 const expectedSkip = /^only in test:long$|^not chosen$|^this host cannot |lacks the capability /
 
@@ -25,6 +27,8 @@ export class TapOutput {
   readonly failures: Failure[] = []
   readonly missingPrerequisites = new Set<string>()
   readonly shares: string[] = []
+  /** For each result at the top level, whether its test is left to the long run. */
+  readonly #areLong: boolean[] = []
   /** The enclosing subtests, by depth. */
   readonly #names: string[] = []
   /** The failure whose details are being read. */
@@ -40,6 +44,14 @@ export class TapOutput {
     else if (result !== null) return this.#readResult(depth, result)
     else this.#readDetail(line)
     return undefined
+  }
+
+  /** Returns the failures of the file that has just ended. */
+  endFile(): Failure[] {
+    const areLong = this.#areLong.splice(0)
+    if (areLong.length > 0 && areLong.every(Boolean))
+      this.failures.push({ title: 'all of its tests are long, so its name must end in .long.test.ts', details: [] })
+    return this.failures.splice(0)
   }
 
   #enter(depth: number, name: string): void {
@@ -60,7 +72,9 @@ export class TapOutput {
         details: ['This test is skipped without a reason. Take one from test/support/prerequisites.ts.']
       })
     else if (skipReason !== undefined && !expectedSkip.test(skipReason)) this.missingPrerequisites.add(skipReason)
-    return depth === 0 ? name : undefined
+    if (depth > 0) return undefined
+    if (!name.endsWith(cleanUpSuffix)) this.#areLong.push(skipReason === longReason)
+    return name
   }
 
   #addFailure(title: string): void {

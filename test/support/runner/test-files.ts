@@ -14,6 +14,7 @@ export const isSlow = (file: string): boolean => file.endsWith('.slow.test.js')
 export const hasOnlyLongTests = (file: string): boolean => file.endsWith('.long.test.js')
 export const hasLongTests = (file: string): boolean => hasOnlyLongTests(file) || imports(file, 'support/long.js')
 export const detectsRoot = (file: string): boolean => imports(file, 'support/root.js')
+export const usesSharedCluster = (file: string): boolean => imports(file, 'e2e/shared-cluster.js')
 export const usesClusterHarness = (file: string): boolean => imports(file, 'e2e/cli-cluster-harness.js')
 
 /** An import also counts if one of the file's helpers makes it. */
