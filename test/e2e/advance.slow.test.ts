@@ -10,6 +10,7 @@ import t from 'tap'
 import { startCluster } from '../../lib/index.js'
 import { testdir } from '../support/testdir.js'
 import { command, runNode } from './cli-cluster-harness.js'
+import { evictionMs, tolerations } from './short-toleration.js'
 
 const minuteMs = 60_000
 const dayMs = 86_400_000
@@ -18,7 +19,7 @@ const pod = {
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name: 'web' },
-  spec: { nodeName: 'worker-1', containers: [{ name: 'web', image: 'nginx' }] }
+  spec: { nodeName: 'worker-1', tolerations, containers: [{ name: 'web', image: 'nginx' }] }
 }
 const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' } }
 const leaseOf = (name: string) => ({
@@ -85,7 +86,7 @@ t.test('components experience an advance', { timeout }, async t => {
     await client.create(pod)
     await client.until(pod, current => current?.status?.phase === 'Running')
     await chaos.partition('worker-1')
-    await clock.advance(7 * minuteMs)
+    await clock.advance(evictionMs)
     const { text } = await cluster.why('pod/web')
     t.match(text.replace(/\s+/g, ' '), /You partitioned worker-1.* could not renew its Lease.* deleted the pod/)
     await chaos.heal({ all: true })

@@ -39,7 +39,7 @@ t.test(
     const holder = async () => (await cluster.client.until(lease, Boolean)).spec.holderIdentity
     const first = await holder()
     await cluster.settled()
-    await cluster.advance(600_000)
+    await cluster.advance(300_000)
     t.equal(await holder(), first, 'a live leader keeps its Lease')
     await cluster.chaos.kill(first, { stayDown: true })
     const { stdout } = await runNode([command, 'status', '--data-dir', cluster.dataDir])

@@ -3,6 +3,7 @@
 import { get } from 'node:http'
 import t from 'tap'
 import { TestCluster, until } from '../e2e/cli-cluster-harness.js'
+import { evictionMs, tolerations } from './short-toleration.js'
 
 const isReady = (object): boolean =>
   object.status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True')
@@ -17,10 +18,18 @@ const fetchStatus = (url: string): Promise<number> =>
 t.test('a Deployment survives the loss of the store leader and of a node', { timeout: 600_000 }, async t => {
   const cluster = await TestCluster.up()
   t.teardown(() => cluster.end('SIGKILL'))
-  const readyPods = async () => (await cluster.get('pods', '-l', 'app=web')).items.filter(isReady)
+  const readyPods = async () =>
+    (await cluster.get('pods', '-l', 'app=web')).items.filter(pod => isReady(pod) && !pod.metadata.deletionTimestamp)
   const storeLeader = async () => (await cluster.status()).leaders.store
 
   await cluster.kubectlOk('create', 'deployment', 'web', '--image=nginx', '--replicas=3')
+  await cluster.kubectlOk(
+    'patch',
+    'deployment',
+    'web',
+    '-p',
+    JSON.stringify({ spec: { template: { spec: { tolerations } } } })
+  )
   await cluster.kubectlOk('expose', 'deployment', 'web', '--type=NodePort', '--port=80')
   t.match(await cluster.kubectlOk('rollout', 'status', 'deployment/web'), /successfully rolled out/)
   const service = await cluster.get('service', 'web')
@@ -43,8 +52,7 @@ t.test('a Deployment survives the loss of the store leader and of a node', { tim
   })
   const lostNode = pod.spec.nodeName
   await cluster.kabukiOk('chaos', 'kill', lostNode, '--stay-down')
-  // Pods are evicted five minutes after their node becomes unreachable.
-  await cluster.kabukiOk('clock', 'advance', '7m')
+  await cluster.kabukiOk('clock', 'advance', `${evictionMs}ms`)
   t.notOk(isReady(await cluster.get('node', lostNode)), 'the node is not Ready')
   await until('three pods are ready on the other nodes', async () => {
     const pods = await readyPods()

@@ -7,8 +7,9 @@ import { startCluster } from '../../lib/index.js'
 import { TraceReader } from '../../lib/runtime/trace/index.js'
 import { reservePorts } from '../support/reservations.js'
 import { command, runNode } from './cli-cluster-harness.js'
+import { evictionMs, tolerations } from './short-toleration.js'
 
-const spec = { nodeName: 'worker-1', containers: [{ name: 'web', image: 'nginx' }] }
+const spec = { nodeName: 'worker-1', tolerations, containers: [{ name: 'web', image: 'nginx' }] }
 const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace: 'default', name: 'web' }, spec }
 
 t.test(
@@ -21,7 +22,7 @@ t.test(
     await cluster.client.apply(pod)
     await cluster.settled()
     await cluster.chaos.kill('worker-1', { stayDown: true })
-    await cluster.advance(7 * 60_000)
+    await cluster.advance(evictionMs)
     await cluster.client.until(pod, found => found?.metadata.deletionTimestamp !== undefined)
 
     const file = join(cluster.dataDir, 'run.trace')

@@ -4,8 +4,9 @@ import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-helm-binaries.js'
 import { startCluster } from '../../lib/index.js'
 import { command, kubectlEnv, run, runNode } from './cli-cluster-harness.js'
+import { evictionMs, tolerations } from './short-toleration.js'
 
-const spec = { nodeName: 'worker-1', containers: [{ name: 'web', image: 'nginx' }] }
+const spec = { nodeName: 'worker-1', tolerations, containers: [{ name: 'web', image: 'nginx' }] }
 const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace: 'kube-public', name: 'web' }, spec }
 
 t.test('an eviction is explained while the whole control plane is down', { timeout: 200_000 }, async t => {
@@ -35,7 +36,7 @@ t.test('an eviction is explained while the whole control plane is down', { timeo
   t.notMatch(exit.reason, 'an-argument')
 
   await cluster.chaos.kill('worker-1', { stayDown: true })
-  await cluster.advance(7 * 60_000)
+  await cluster.advance(evictionMs)
   await cluster.client.until(pod, found => found?.metadata.deletionTimestamp !== undefined)
   await cluster.chaos.kill('control-0', { stayDown: true })
   const { stdout, code } = await why('po', 'web', '-n', 'kube-public')
@@ -43,7 +44,7 @@ t.test('an eviction is explained while the whole control plane is down', { timeo
   t.match(stdout, /^\d\d:\d\d:\d\d {2}You killed worker-1\.\n/)
   t.match(
     stdout.replace(/\s+/g, ' '),
-    /taint-eviction-controller deleted the pod, because its toleration of 300 s had expired.* kubelet is down/
+    /taint-eviction-controller deleted the pod, because its toleration of 10 s had expired.* kubelet is down/
   )
   t.ok(stdout.split('\n').every(line => line.length <= 80))
 
