@@ -25,6 +25,7 @@ t.test('a file passes only if it ends normally, and no assertion fails or is ski
     ],
     ['exits', "t.pass('a'); process.kill(process.pid, 'SIGKILL')", 1, /exits\.mjs > its process ended early/],
     ['skips', "t.test('a', { skip: true }, async () => {})", 1, /skipped without a reason/],
+    ['long', "t.test('a', { skip: 'only in test:long' }, async () => {})", 1, /must end in \.long\.test\.ts/],
     [
       'lacks',
       "t.test('a', { skip: 'there is no wine' }, async () => {})",
