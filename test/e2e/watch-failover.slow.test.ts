@@ -342,7 +342,7 @@ t.test(
   }
 )
 
-// Node 20 aborts the whole process if it reads the HTTP/2 sockets of a terminated worker. A thread therefore closes its
+// Node aborts the whole process if it reads the HTTP/2 sockets of a terminated worker. A thread therefore closes its
 // sockets before it is killed.
 t.test(
   'the process survives when the API server is killed with many requests in flight',

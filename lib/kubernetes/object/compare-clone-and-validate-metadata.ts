@@ -41,16 +41,6 @@ export function cloneJson<T>(value: T): T {
 }
 
 /**
- * Like `{ ...value }`, but for a copy that will get more properties. V8 is slow to add properties to the result of a
- * spread.
- */
-export function shallowCopy<T extends object>(value: T): T {
-  const copy: Record<string, unknown> = {}
-  for (const name in value) setOwn(copy, name, value[name])
-  return copy as T
-}
-
-/**
  * Replaces all properties of `object` with those of `source`. `Object.assign` would turn a property named `__proto__`
  * into the prototype.
  */

@@ -6,7 +6,7 @@
 // (`decoders-for-schema-validation.ts`), and storing fills in non-pointer structs (`zero-values.ts`). A `{}` that
 // appears in only one of two such objects is therefore a real difference.
 
-import { deepEqual, isMap, setOwn, shallowCopy } from './compare-clone-and-validate-metadata.js'
+import { deepEqual, isMap, setOwn } from './compare-clone-and-validate-metadata.js'
 import { parseQuantity } from './quantity.js'
 import type { Schemas } from './schema.js'
 import { indexAt, type SchemaIndex, schemaIndexer } from './schema-index.js'
@@ -60,7 +60,7 @@ function respell(old: unknown, current: unknown, index: SchemaIndex<true>): unkn
     const inner = indexAt(index, name)
     const value = inner === undefined ? old[name] : respell(old[name], current[name], inner)
     if (value === old[name]) continue
-    if (result === old) result = shallowCopy(old)
+    if (result === old) result = { ...old }
     setOwn(result, name, value)
   }
   return result

@@ -12,7 +12,6 @@ export {
   objectKey,
   replaceMembers,
   setOwn,
-  shallowCopy,
   validateAnnotations,
   validateMetadata,
   validateMetadataUpdate,

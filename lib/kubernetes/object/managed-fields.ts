@@ -6,7 +6,7 @@
 // fields that identify an object have no owner.
 
 import type { ApiObject, ManagedFieldsEntry, ObjectMeta } from './api-object.js'
-import { deepEqual, setOwn, shallowCopy } from './compare-clone-and-validate-metadata.js'
+import { deepEqual, setOwn } from './compare-clone-and-validate-metadata.js'
 import { semanticEqual } from './equality.js'
 import { addError, at, child, type FieldError, invalid, tooLong } from './field-errors.js'
 import { byteLength } from './name-validation.js'
@@ -136,12 +136,10 @@ interface SkippedFields {
 const skipped = new WeakMap<FieldSet, SkippedFields>()
 
 function skippedWith(reset: FieldSet): SkippedFields {
-  let cached = skipped.get(reset)
-  if (cached === undefined) {
-    cached = { onUpdate: union(reset, { 'f:metadata': { 'f:managedFields': {} } }), onCreate: union(reset, identity) }
-    skipped.set(reset, cached)
-  }
-  return cached
+  return skipped.getOrInsertComputed(reset, () => ({
+    onUpdate: union(reset, { 'f:metadata': { 'f:managedFields': {} } }),
+    onCreate: union(reset, identity)
+  }))
 }
 
 /** Returns the entry without the given fields, or an empty list if no fields remain. */
@@ -178,7 +176,7 @@ export function withoutManagedFields(object: ApiObject): Record<string, unknown>
   const metadata: Record<string, unknown> = {}
   for (const name in object.metadata)
     if (name !== 'managedFields') setOwn(metadata, name, object.metadata[name as keyof ObjectMeta])
-  return Object.assign(shallowCopy(object), { metadata }) as unknown as Record<string, unknown>
+  return { ...object, metadata }
 }
 
 // The metadata fields that identify the object or that only the server writes.

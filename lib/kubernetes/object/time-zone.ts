@@ -21,15 +21,11 @@ export function checkZoneName(zone: string): string | undefined {
   return 'is a directory'
 }
 
-/**
- * Maps valid names that Intl lacks in some or all versions of Node to zones with the same current offsets. The
- * cluster's local time is UTC.
- */
+/** Maps valid names that Intl lacks to zones with the same current offsets. The cluster's local time is UTC. */
 const substitutes = new Map([
   ['Local', 'UTC'],
   ['Factory', 'UTC'],
-  ['posixrules', 'America/New_York'],
-  ['America/Coyhaique', 'America/Punta_Arenas']
+  ['posixrules', 'America/New_York']
 ])
 
 const formats = new Map<string, Intl.DateTimeFormat>()

@@ -5,7 +5,6 @@
 // Objects are therefore stored with their zero values and sent to clients as stored. Go's decoder treats a null as an
 // absent field. Here, the code that parses an object removes the nulls, so no other code sees them.
 
-import { shallowCopy } from './compare-clone-and-validate-metadata.js'
 import type { Schema, Schemas } from './schema.js'
 
 type Struct = Record<string, unknown>
@@ -87,7 +86,7 @@ function fillZeros(value: object, plan: ZeroPlan, writesNulls: boolean): object 
     if (zero === null && !writesNulls) continue
     // Upstream stores protobuf, from which an empty list comes back as null.
     if (struct[name] !== undefined && !(isList && (struct[name] as unknown[] | null)?.length === 0)) continue
-    if (struct === value) struct = shallowCopy(struct)
+    if (struct === value) struct = { ...struct }
     struct[name] = typeof zero === 'object' && zero !== null ? {} : zero
   }
   if (plan.children.size === 0) return struct
@@ -99,7 +98,7 @@ function fillZeros(value: object, plan: ZeroPlan, writesNulls: boolean): object 
     if (inner === undefined) continue
     const completed = (inner.isMap ? fillZerosInMap : fillZeros)(child as object, inner.plan, writesNulls)
     if (completed === child) continue
-    if (struct === value) struct = shallowCopy(struct)
+    if (struct === value) struct = { ...struct }
     struct[name] = completed
   }
   return struct

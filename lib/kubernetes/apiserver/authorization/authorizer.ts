@@ -45,13 +45,8 @@ export function attributesOf(method: string, { path, resource, query }: RequestT
   const selected = query.get('fieldSelector')
   const labels = query.get('labelSelector')
   if (selected === undefined && labels === undefined) return resource
-  // The spread is not first, because Node 20 is slow to add properties to an object that began as a copy.
-  return {
-    selector: selected,
-    labels,
-    ...resource,
-    name: nameSelectorPattern.exec(selected ?? '')?.[1] ?? resource.name
-  }
+  const name = nameSelectorPattern.exec(selected ?? '')?.[1] ?? resource.name
+  return { ...resource, name, selector: selected, labels }
 }
 
 const emptyAttributes = { group: '', resource: '', subresource: '', namespace: '', name: '' }

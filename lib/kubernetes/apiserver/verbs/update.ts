@@ -19,7 +19,6 @@ import {
   field,
   keepTimesIfUnchanged,
   StatusError,
-  shallowCopy,
   withSpellingOf
 } from '../../object/index.js'
 import { dedupOwnerReferences } from '../admission/fix-owners-and-managed-fields.js'
@@ -132,7 +131,7 @@ export function* decideUpdate(
     operation: 'UPDATE',
     call,
     object,
-    old: shallowCopy(found.object),
+    old: { ...found.object },
     dryRun: found.dryRun
   }
   yield* registry.admission.admit(admission)

@@ -1,7 +1,7 @@
 // JSON merge patch (RFC 7386): null removes, objects merge, everything else replaces.
 
 import type { Json } from '../api-object.js'
-import { cloneJson, isMap, setOwn, shallowCopy } from '../compare-clone-and-validate-metadata.js'
+import { cloneJson, isMap, setOwn } from '../compare-clone-and-validate-metadata.js'
 import { type JsonObject, PatchError, type PatchResult, patchDepthMax, toStatusError } from './result.js'
 
 export function applyMergePatch(target: Json, patch: Json): PatchResult {
@@ -20,7 +20,7 @@ function merge(target: Json | undefined, patch: Json, depth: number): Json {
   // object.
   if (Array.isArray(patch) && !isMap(target)) return patch.map(item => merge(undefined, item, depth + 1))
   if (!isMap(patch)) return cloneJson(patch)
-  const result: JsonObject = isMap(target) ? shallowCopy(target) : {}
+  const result: JsonObject = isMap(target) ? { ...target } : {}
   for (const [name, value] of Object.entries(patch)) {
     if (value === null) delete result[name]
     else setOwn(result, name, merge(Object.hasOwn(result, name) ? result[name] : undefined, value, depth + 1))

@@ -6,7 +6,7 @@
 // Neither input is modified, and the result shares values with both.
 
 import type { Json } from '../api-object.js'
-import { deepEqual, isMap, setOwn, shallowCopy } from '../compare-clone-and-validate-metadata.js'
+import { deepEqual, isMap, setOwn } from '../compare-clone-and-validate-metadata.js'
 import { goText, goType } from '../go-format.js'
 import type { Schema, Schemas } from '../schema.js'
 import { fieldSchema, resolveSchema, strategies } from './field-schemas.js'
@@ -40,7 +40,7 @@ class Merger {
     if (depth > patchDepthMax) throw new PatchError(`patch is nested deeper than ${patchDepthMax}`, 400)
     if (Object.hasOwn(patch, directive)) return applyMapDirective(patch)
     const resolved = resolveSchema(schema, this.#schemas)
-    const result: JsonObject = shallowCopy(target)
+    const result: JsonObject = { ...target }
     applyRetainKeys(result, patch)
     const ordered = this.#orderedLists(result, patch, resolved, depth)
     for (const name in patch) {

@@ -5,7 +5,7 @@
 // cases, whatever the configuration omits is kept. All other values are replaced. The inputs are not modified, and the
 // result shares values with them.
 
-import { isMap, setOwn, shallowCopy } from '../compare-clone-and-validate-metadata.js'
+import { isMap, setOwn } from '../compare-clone-and-validate-metadata.js'
 import type { Schema, Schemas } from '../schema.js'
 import { fieldSchema, isAssociative, type JsonObject, resolve, stepOf } from './schema-lookup.js'
 
@@ -27,7 +27,7 @@ function mergeValue(live: unknown, applied: unknown, declared: Schema, schemas: 
 }
 
 function mergeMaps(live: JsonObject, applied: JsonObject, schema: Schema, schemas: Schemas): JsonObject {
-  const merged: JsonObject = shallowCopy(live)
+  const merged: JsonObject = { ...live }
   for (const [name, value] of Object.entries(applied)) {
     const old = Object.hasOwn(live, name) ? live[name] : undefined
     setOwn(merged, name, mergeValue(old, value, fieldSchema(schema, name) ?? {}, schemas))

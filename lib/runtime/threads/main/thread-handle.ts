@@ -112,7 +112,7 @@ export class ThreadHandle {
       workerData,
       transferList: [port2],
       ...withoutPreloads(),
-      // V8's own limit lies well above the budget: hitting it can abort the whole process on Node 20.
+      // V8's own limit lies well above the budget: a large allocation that exceeds it aborts the whole process.
       resourceLimits: {
         maxOldGenerationSizeMb: Math.ceil((heap.budgetBytes / mib) * 2),
         maxYoungGenerationSizeMb: Math.ceil(heap.youngBytes / mib)
@@ -220,7 +220,7 @@ export class ThreadHandle {
 
   /**
    * Stops the thread before its next turn, or during a turn that takes too long. Terminating a worker while its HTTP/2
-   * sessions are reading crashes the whole process: Node 20 keeps parsing input and asserts on a stream that no code is
+   * sessions are reading crashes the whole process: Node keeps parsing input and asserts on a stream that no code is
    * left to set up. A thread that exits by itself closes its sockets first (lib/io/network/listeners.ts).
    */
   async kill(reason: string): Promise<void> {
@@ -228,9 +228,8 @@ export class ThreadHandle {
     Atomics.store(this.#controlWords, pauseSlot, 2)
     Atomics.notify(this.#controlWords, pauseSlot)
     void this.remote.hold().catch(() => undefined) // Wake the thread if it is idle, so that it sees the flag.
-    const timer = setTimeout(() => void this.worker?.terminate(), exitTimeoutMs)
+    using _timer = setTimeout(() => void this.worker?.terminate(), exitTimeoutMs)
     await this.ended
-    clearTimeout(timer)
   }
 
   /** Returns the thread's own report. If the thread is paused or stuck, it returns what is known without asking it. */
@@ -251,15 +250,9 @@ export class ThreadHandle {
 
   async #unlessStuck<V>(call: (thread: ThreadControl) => Promise<V>): Promise<V | undefined> {
     if (this.paused) return undefined
-    let timer: NodeJS.Timeout | undefined
-    const timeout = new Promise<undefined>(resolve => {
-      timer = setTimeout(() => resolve(undefined), reportTimeoutMs)
-    })
-    try {
-      return await Promise.race([this.unlessEnded(call), timeout])
-    } finally {
-      clearTimeout(timer)
-    }
+    const timeout = Promise.withResolvers<undefined>()
+    using _timer = setTimeout(() => timeout.resolve(undefined), reportTimeoutMs)
+    return await Promise.race([this.unlessEnded(call), timeout.promise])
   }
 
   /**

@@ -4,7 +4,7 @@
 // It never leaves a cluster or an operator process behind. On a timeout or a signal, it returns the results so far.
 
 import { setMaxListeners } from 'node:events'
-import { availableParallelism, freemem } from 'node:os'
+import { availableParallelism } from 'node:os'
 import { hasFullLoopbackRange } from '../../../hosts/threads/index.js'
 import { busyDetectionWarning, detectOverload, isProgramBusy } from '../../../runtime/platform/index.js'
 import { canIsolate } from '../../index.js'
@@ -110,11 +110,7 @@ async function reportMachineLimits(notice: (text: string) => void): Promise<void
 const defaultJobs = (): number =>
   Math.max(
     1,
-    Math.min(
-      jobsDefaultMax,
-      jobsPerCore * availableParallelism(),
-      Math.floor((process.availableMemory?.() ?? freemem()) / bytesPerJob)
-    )
+    Math.min(jobsDefaultMax, jobsPerCore * availableParallelism(), Math.floor(process.availableMemory() / bytesPerJob))
   )
 
 class Explorer {

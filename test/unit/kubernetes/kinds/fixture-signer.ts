@@ -1,25 +1,15 @@
 // Signs PodCertificateRequests like upstream's test signer, with an Ed25519 root and intermediate. No certificate has a
 // subject.
 
-import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:crypto'
+import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { signCertificate } from '../../../../lib/io/crypto/node/x509/certificates.js'
 import { nameExtensions } from '../../../../lib/io/crypto/node/x509/extensions.js'
 import { publicKeyInfoOf } from '../../../../lib/io/crypto/node/x509/signatures.js'
 import { formatTime } from '../../../../lib/kubernetes/object/index.js'
 import { Name, requestInfoOf, type SubjectPublicKeyInfo } from '../../../../lib/runtime/asn1/index.js'
 
-/**
- * Generates the key as text, because Node 20 can deadlock if it collects garbage while it reads the details of a
- * generated `KeyObject`.
- */
-export function generatePrivateKey(type: 'ec' | 'rsa' | 'ed25519' | 'ed448', options: object = {}): KeyObject {
-  const { privateKey } = generateKeyPairSync(type as 'ed25519', {
-    ...options,
-    privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
-    publicKeyEncoding: { type: 'spki', format: 'pem' }
-  })
-  return createPrivateKey(privateKey)
-}
+export const generatePrivateKey = (type: 'ec' | 'rsa' | 'ed25519' | 'ed448', options: object = {}): KeyObject =>
+  generateKeyPairSync(type as 'ed25519', options).privateKey
 
 function authority(parent?: KeyObject) {
   const key = generatePrivateKey('ed25519')

@@ -114,16 +114,7 @@ export const validityPeriodOf = (fromMs: number, untilMs: number): ValidityPerio
 
 export const pkcs8Of = (key: KeyObject): string => key.export({ type: 'pkcs8', format: 'pem' }) as string
 
-/**
- * Generates the key as text instead of a key object. A generated `KeyObject` shares a lock with the job that created
- * it, and Node 20 deadlocks if it garbage-collects that job while it reads the key's details.
- */
-const generateKey = (): string =>
-  generateKeyPairSync('ec', {
-    namedCurve: 'P-256',
-    privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
-    publicKeyEncoding: { type: 'spki', format: 'pem' }
-  }).privateKey
+const generateKey = (): string => pkcs8Of(generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey)
 
 function nameOf(commonName: string, organizations: readonly string[]): asn1.Name {
   const part = (type: string, utf8String: string): asn1.RelativeDistinguishedName => {
