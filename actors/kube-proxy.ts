@@ -82,7 +82,7 @@ export const kubeProxy: Actor<KubeProxyProtocol, KubeProxyArgs, KubeProxyState, 
     const sync: RuleSync = new RuleSync(ctx, timing, keys => {
       fabricWriter.update(keys)
       kernelWriter?.update(keys)
-      const listeners = [...sync.applied.values()].reduce((sum, { rules }) => sum + rules.length, 0)
+      const listeners = sync.applied.values().reduce((sum, { rules }) => sum + rules.length, 0)
       ctx.show({ services: sync.applied.size, listeners })
     })
     const fabricWriter = new RuleWriter(ctx, sync.applied, write =>

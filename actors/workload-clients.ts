@@ -40,8 +40,8 @@ export const workloadClients: Actor<WorkloadClientsProtocol, Record<never, never
   on: {
     perform(ctx, { clients, openSession }, batch) {
       for (const [name, { isIdle }] of clients) if (isIdle) clients.delete(name)
-      const [client, reply] = [clients.get(batch.client) ?? new ClientProcess(ctx, openSession), ctx.defer()]
-      clients.set(batch.client, client)
+      const client = clients.getOrInsertComputed(batch.client, () => new ClientProcess(ctx, openSession))
+      const reply = ctx.defer()
       client.perform(batch, responses => ctx.reply(reply, { responses, clock: ctx.incarnation }))
       return reply
     },
@@ -57,7 +57,7 @@ export const workloadClients: Actor<WorkloadClientsProtocol, Record<never, never
 }
 
 const clientOf = ({ clients }: ClientsState, id: number): ClientProcess | undefined =>
-  [...clients.values()].find(({ sessionId }) => sessionId === id)
+  clients.values().find(({ sessionId }) => sessionId === id)
 
 /** The session is with the container itself, so that it survives a restart of the kubelet. */
 function* runSession(batch: ClientBatch, argv: readonly string[], session: SessionRef): Flow<number | string> {

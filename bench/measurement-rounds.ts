@@ -31,7 +31,7 @@ export interface BenchmarkResult {
 }
 
 export const quantile = (values: readonly number[], q: number): number => {
-  const sorted = [...values].sort((x, y) => x - y)
+  const sorted = values.toSorted((x, y) => x - y)
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * q))] ?? Number.NaN
 }
 

@@ -90,7 +90,7 @@ async function measureContenders(contenders: ReadonlyMap<string, Contender>): Pr
   const rates = new Map<string, (PhaseRate & { readonly cpuUs?: number })[]>()
   const delivered = new Map<string, number[]>()
   const record = <V>(into: Map<string, V[]>, name: string, value: V): void =>
-    void into.set(name, [...(into.get(name) ?? []), value])
+    void into.getOrInsert(name, []).push(value)
   for (const { measure } of contenders.values()) for (const phase of warmUps) await measure(phase)
   for (let round = 0; round < rounds; round++) {
     for (const phase of phases)

@@ -4,7 +4,7 @@
 // has no scripts and no devDependencies. It has no history, and the work tree and the index stay unchanged.
 
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -15,7 +15,8 @@ if (npm === undefined) throw new Error('run this script with `npm run branch`')
 
 const branch = 'refs/heads/built'
 const checkout = fileURLToPath(new URL('../../', import.meta.url))
-const folder = mkdtempSync(join(tmpdir(), 'kabuki-branch-'))
+using scratch = mkdtempDisposableSync(join(tmpdir(), 'kabuki-branch-'))
+const folder = scratch.path
 const files = join(folder, 'package')
 const run = (command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}): string =>
   execFileSync(command, args, {
@@ -25,30 +26,26 @@ const run = (command: string, args: readonly string[], env: Readonly<Record<stri
     maxBuffer: 1 << 26
   }).trim()
 
-try {
-  // npm prints a list before version 12, and a map since.
-  const [{ filename }] = Object.values(
-    JSON.parse(run(process.execPath, [npm, 'pack', '--ignore-scripts', '--json', '--pack-destination', folder]))
-  ) as [{ filename: string }]
-  run('tar', ['-xzf', join(folder, filename), '-C', folder])
-  const {
-    scripts: _,
-    devDependencies: __,
-    overrides: ___,
-    allowScripts: ____,
-    ...manifest
-  } = JSON.parse(readFileSync(join(files, 'package.json'), 'utf8'))
-  writeFileSync(join(files, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
-  const git = (...args: string[]): string =>
-    run('git', args, {
-      GIT_DIR: run('git', ['rev-parse', '--absolute-git-dir']),
-      GIT_WORK_TREE: files,
-      GIT_INDEX_FILE: join(folder, 'index')
-    })
-  git('add', '--all', '--force', files)
-  const commit = git('commit-tree', git('write-tree'), '-m', `Built of ${run('git', ['rev-parse', '--short', 'HEAD'])}`)
-  run('git', ['update-ref', branch, commit])
-  console.log(`${branch} is ${commit.slice(0, 7)}: \`git push --force origin built\``)
-} finally {
-  rmSync(folder, { recursive: true, force: true })
-}
+// npm prints a list before version 12, and a map since.
+const [{ filename }] = Object.values(
+  JSON.parse(run(process.execPath, [npm, 'pack', '--ignore-scripts', '--json', '--pack-destination', folder]))
+) as [{ filename: string }]
+run('tar', ['-xzf', join(folder, filename), '-C', folder])
+const {
+  scripts: _,
+  devDependencies: __,
+  overrides: ___,
+  allowScripts: ____,
+  ...manifest
+} = JSON.parse(readFileSync(join(files, 'package.json'), 'utf8'))
+writeFileSync(join(files, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
+const git = (...args: string[]): string =>
+  run('git', args, {
+    GIT_DIR: run('git', ['rev-parse', '--absolute-git-dir']),
+    GIT_WORK_TREE: files,
+    GIT_INDEX_FILE: join(folder, 'index')
+  })
+git('add', '--all', '--force', files)
+const commit = git('commit-tree', git('write-tree'), '-m', `Built of ${run('git', ['rev-parse', '--short', 'HEAD'])}`)
+run('git', ['update-ref', branch, commit])
+console.log(`${branch} is ${commit.slice(0, 7)}: \`git push --force origin built\``)

@@ -18,15 +18,13 @@ export function ensureCacheFolder(name: string, populate: (folder: string) => vo
   const folder = path.join(cache, name)
   if (fs.existsSync(folder)) return folder
   fs.mkdirSync(cache, { recursive: true })
-  const workDir = fs.mkdtempSync(path.join(cache, 'making-'))
+  using workDir = fs.mkdtempDisposableSync(path.join(cache, 'making-'))
   try {
-    fs.chmodSync(workDir, 0o755)
-    populate(workDir)
-    fs.renameSync(workDir, folder)
+    fs.chmodSync(workDir.path, 0o755)
+    populate(workDir.path)
+    fs.renameSync(workDir.path, folder)
   } catch (error) {
     if (!fs.existsSync(folder)) throw error
-  } finally {
-    fs.rmSync(workDir, { recursive: true, force: true })
   }
   return folder
 }

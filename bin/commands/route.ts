@@ -32,7 +32,7 @@ function formatRoute(target: string, { proxies, silent, hasKernelRules }: Servic
     const text = rules
       .map(({ name, endpoints }) => `  ${name} -> ${endpoints.map(formatEndpoint).join(', ') || 'no endpoints'}`)
       .join('\n')
-    views.set(text, [...(views.get(text) ?? []), node])
+    views.getOrInsert(text, []).push(node)
   }
   for (const [text, nodes] of views) lines.push(...(views.size > 1 ? [`seen from ${nodes.join(', ')}`] : []), text)
   const latest = proxiesWithRules

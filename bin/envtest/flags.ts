@@ -27,7 +27,7 @@ export function parseFlags(kinds: FlagKinds, args: readonly string[]): ParsedFla
     const flagValue = value ?? (kind.endsWith('switch') ? 'true' : args[++index])
     if (flagValue === undefined) throw new Error(`--${name} needs a value`)
     if (kind.startsWith('idle')) ignored.push(name)
-    values.set(name, [...(values.get(name) ?? []), flagValue])
+    values.getOrInsert(name, []).push(flagValue)
   }
   return { values, ignored }
 }

@@ -72,10 +72,9 @@ function readDependencies(version: KubernetesVersion): Map<string, string> {
   const table =
     /^var defaultKubernetesFeatureGateDependencies .*?\n(.*?)^\}/ms.exec(code)?.[1]?.replace(/\w+[.(]/g, '') ?? ''
   return new Map(
-    [...table.matchAll(/(\w+): +\{([^}]*)\}/g)].map(([, name = '', dependencies = '']) => [
-      name,
-      dependencies.match(/\w+/g)?.join(' ') ?? ''
-    ])
+    table
+      .matchAll(/(\w+): +\{([^}]*)\}/g)
+      .map(([, name = '', dependencies = '']) => [name, dependencies.match(/\w+/g)?.join(' ') ?? ''])
   )
 }
 

@@ -34,8 +34,7 @@ export function readTypes(version: KubernetesVersion, roots: readonly string[]):
   const packages = new Map<string, ApiTypes>()
   const declared = (name: string): ApiType | undefined => {
     const [short = ''] = name.split('.')
-    if (!packages.has(short)) packages.set(short, readPackage(version, short))
-    return packages.get(short)?.get(name)
+    return packages.getOrInsertComputed(short, () => readPackage(version, short)).get(name)
   }
   const types = new Map<string, ApiType>()
   // Returns the name, or that of the type for which it is an alias.
@@ -118,7 +117,7 @@ function fieldsOf(body: string, qualify: (type: string) => string): Map<string, 
     /^((?:\t\/\/.*\n)*)\t(?:\w+ +)?([^\s/]+) +`(.*?)`/gm
   )) {
     const tags: TypeAttributes = Object.fromEntries(
-      [...text.matchAll(/(\w+):"(.*?)"/g)].map(([, name, value]) => [name, value])
+      text.matchAll(/(\w+):"(.*?)"/g).map(([, name, value]) => [name, value])
     )
     const [json, ...options] = (tags.json ?? '').split(',')
     const type = qualify(declared)

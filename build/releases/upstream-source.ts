@@ -15,10 +15,10 @@ const directories = new Map<string, string>()
 export function sourcePath(version: KubernetesVersion, path: string): string {
   const [host, name, ...rest] = path.split('/')
   const module = `${host}/${name}@v${name === 'kubernetes' ? version : version.replace(/^1/, '0')}.${patches[version]}`
-  const directory: string =
-    directories.get(module) ??
-    JSON.parse(execFileSync('go', ['mod', 'download', '-json', module], { cwd: tmpdir(), encoding: 'utf8' })).Dir
-  directories.set(module, directory)
+  const directory: string = directories.getOrInsertComputed(
+    module,
+    () => JSON.parse(execFileSync('go', ['mod', 'download', '-json', module], { cwd: tmpdir(), encoding: 'utf8' })).Dir
+  )
   return join(directory, ...rest)
 }
 

@@ -34,7 +34,10 @@ function readModel(name: string, code: string, declaration: string): ClientModel
   const start = declaration.indexOf('export declare class')
   if (attributes === undefined || start < 0) throw new Error(`client models: cannot read ${name}`)
   const declared = new Map(
-    [...declaration.slice(start).matchAll(propertyPattern)].map(([, comment, property]) => [property, comment])
+    declaration
+      .slice(start)
+      .matchAll(propertyPattern)
+      .map(([, comment, property]) => [property, comment])
   )
   const properties = JSON.parse(attributes) as { name: string; baseName: string }[]
   const descriptions = new Map(

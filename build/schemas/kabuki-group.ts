@@ -48,12 +48,11 @@ function optionProperties(): Json {
         const help = option.type === 'choice' ? `${option.help} (${option.choices.join(', ')})` : option.help
         const meaning =
           name === flag ? help : `the same as ${flag}${option.type === 'duration' ? ', in milliseconds' : ''}`
-        const property = byName.get(name) ?? {
+        const property = byName.getOrInsertComputed(name, () => ({
           type: typeOf(option, name === flag),
           meanings: new Map<string, string[]>()
-        }
-        property.meanings.set(meaning, [...(property.meanings.get(meaning) ?? []), kind.name])
-        byName.set(name, property)
+        }))
+        property.meanings.getOrInsert(meaning, []).push(kind.name)
       }
     }
   }

@@ -111,10 +111,9 @@ export class RuleCounter {
 
   /** Describes what a release would do at this moment. */
   describeRelease(id: string | undefined): string {
-    const held = [...this.#rules].reduce(
-      (sum, [ruleId, { holds }]) => sum + (id === undefined || ruleId === id ? holds.size : 0),
-      0
-    )
+    const held = this.#rules
+      .entries()
+      .reduce((sum, [ruleId, { holds }]) => sum + (id === undefined || ruleId === id ? holds.size : 0), 0)
     if (held === 0) return id === undefined ? 'no API rule is holding a request or watch' : `${id} holds nothing`
     return `released ${held === 1 ? 'one request or watch' : `${held} requests or watches`}`
   }

@@ -108,13 +108,12 @@ export function supervisorCommands(before: ComponentConditions, after: Component
     // A controller manager stops the controllers that it is told to hold, unless they are only paused.
     const mayRunOn = manager !== undefined && current !== undefined && current.isDown !== true
     const key = `${type} ${manager ?? machine} ${mayRunOn}`
-    const command = commands.get(key) ?? {
+    const command = commands.getOrInsertComputed(key, () => ({
       machine,
       type,
       body: { addresses: [] as string[], ...(manager && { parent: manager }), ...(mayRunOn && { mayRunOn }) }
-    }
+    }))
     command.body.addresses.push(address)
-    commands.set(key, command)
   }
   return [...commands.values()]
 }

@@ -23,7 +23,7 @@ export class FaultOwners {
   }
 
   add(owner: string): void {
-    if (!this.#records.has(owner)) this.#records.set(owner, {})
+    this.#records.getOrInsert(owner, {})
     const [oldest = ''] = this.#records.keys()
     if (this.#records.size > ownersMax) this.#records.delete(oldest)
   }

@@ -50,11 +50,9 @@ const pick: FaultOption = {
 /** Returns all options of a kind of fault, keyed by field name. */
 export function faultOptionsOf(kind: FaultKind): Readonly<Record<string, FaultOption>> {
   const kindOptions = kind.options as Readonly<Record<string, FaultOption>>
-  const all =
-    optionsCache.get(kind) ??
-    (kind.endsFaults === true ? kindOptions : { ...kindOptions, forMs, pick, seed: kindOptions.seed ?? seed })
-  optionsCache.set(kind, all)
-  return all
+  return optionsCache.getOrInsertComputed(kind, () =>
+    kind.endsFaults === true ? kindOptions : { ...kindOptions, forMs, pick, seed: kindOptions.seed ?? seed }
+  )
 }
 
 const podsHelp = 'pod/web-0, pod/NAMESPACE/web-0, or by label: pod/app=web'

@@ -40,7 +40,7 @@ export class ResponseRecorder {
     )
     const params = new URLSearchParams(query)
     const selected = nameSelectorPattern.exec(params.get('fieldSelector') ?? '')?.[1]
-    const isPlain = [...params.keys()].every(name => name === 'fieldSelector' || method !== 'GET')
+    const isPlain = params.keys().every(name => name === 'fieldSelector' || method !== 'GET')
     if (plural === '' || !isPlain || method === 'DELETE' || (params.has('fieldSelector') && selected === undefined))
       return undefined
     return {

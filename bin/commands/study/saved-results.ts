@@ -1,6 +1,7 @@
 // Reads the files that `kabuki study -o json` has printed.
 
-import { closeSync, openSync, readFileSync, readSync, statSync } from 'node:fs'
+import { readFileSync, readSync, statSync } from 'node:fs'
+import { openFile } from '../../../lib/runtime/platform/index.js'
 import { decodeTextFile, encodingOf } from '../../../lib/runtime/std/index.js'
 import { joinResults, looksLikeResults, parseResults } from '../../../lib/tools/study/index.js'
 import type { StudyReport } from '../../../lib/tools/study/report/index.js'
@@ -15,14 +16,10 @@ export const areSavedResults = (files: readonly string[]): boolean => files.some
 
 function beginsLikeResults(file: string): boolean {
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return false
-  const descriptor = openSync(file, 'r')
-  try {
-    const buffer = Buffer.alloc(headBytes)
-    const head = buffer.subarray(0, readSync(descriptor, buffer))
-    return looksLikeResults(new TextDecoder(encodingOf(head)).decode(head))
-  } finally {
-    closeSync(descriptor)
-  }
+  using opened = openFile(file, 'r')
+  const buffer = Buffer.alloc(headBytes)
+  const head = buffer.subarray(0, readSync(opened.fd, buffer))
+  return looksLikeResults(new TextDecoder(encodingOf(head)).decode(head))
 }
 
 export function joinFiles(files: readonly string[]): StudyReport {

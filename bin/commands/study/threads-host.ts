@@ -122,8 +122,7 @@ class ThreadsHost implements StudyHost {
   async #updateTraces(variant: Variant, run: RunSummary, target: TargetCluster): Promise<void> {
     this.#results.add(variant, run)
     const notable = this.#results.notableSeeds(variant)
-    const saved = this.#saved.get(variant.number) ?? new Set()
-    this.#saved.set(variant.number, saved)
+    const saved = this.#saved.getOrInsertComputed(variant.number, () => new Set())
     for (const seed of saved)
       if (!notable.has(seed) && saved.delete(seed)) rmSync(this.#fileOf(variant.number, seed), { force: true })
     if (!notable.has(run.seed)) return

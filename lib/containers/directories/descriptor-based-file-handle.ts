@@ -56,6 +56,10 @@ export class PathHandle {
   close(): void {
     fs.closeSync(this.#descriptor)
   }
+
+  [Symbol.dispose](): void {
+    this.close()
+  }
 }
 
 export interface ResolvedPath {

@@ -25,18 +25,14 @@ interface Visitor {
 function walk(top: string, { enter, leave }: Visitor): Promise<void> {
   let count = 0
   const visit = async (entryPath: fs.PathLike, depth: number): Promise<void> => {
-    const handle = PathHandle.openNoFollow(entryPath)
+    using handle = PathHandle.openNoFollow(entryPath)
     if (handle === undefined) return
-    try {
-      enter?.(handle)
-      if (++count % filesPerTurnMax === 0) await setImmediate()
-      const isDirectory = handle.stats.isDirectory()
-      if (isDirectory && depth < depthMax)
-        for (const name of listNames(handle)) await visit(handle.pathOf(name), depth + 1)
-      leave?.(entryPath, handle, isDirectory && depth >= depthMax)
-    } finally {
-      handle.close()
-    }
+    enter?.(handle)
+    if (++count % filesPerTurnMax === 0) await setImmediate()
+    const isDirectory = handle.stats.isDirectory()
+    if (isDirectory && depth < depthMax)
+      for (const name of listNames(handle)) await visit(handle.pathOf(name), depth + 1)
+    leave?.(entryPath, handle, isDirectory && depth >= depthMax)
   }
   return visit(top, 0)
 }

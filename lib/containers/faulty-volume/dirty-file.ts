@@ -57,7 +57,7 @@ export class DirtyFile {
   /** Whether some writes have no blocks yet, because ext4 allocates them only at writeback. */
   get needsBlocks(): boolean {
     const { writtenBytes, dataSize, pages } = this.#latest
-    return this.#writtenBytes > writtenBytes && (this.#tail.to > dataSize || [...pages.values()].some(isZero))
+    return this.#writtenBytes > writtenBytes && (this.#tail.to > dataSize || pages.values().some(isZero))
   }
 
   bytesToSave(from: number, to: number): number {

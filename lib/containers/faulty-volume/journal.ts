@@ -85,7 +85,7 @@ export class Journal<File extends { readonly size: number }, Change> {
     if (dirty === undefined) return
     dirty.addWrite(offset, offset + length)
     dirty.writePosition = this.#committedCount + this.#records.length
-    if (!this.#writebackAtMs.has(file)) this.#writebackAtMs.set(file, this.#nowMs + writebackMs)
+    this.#writebackAtMs.getOrInsertComputed(file, () => this.#nowMs + writebackMs)
     this.touch(file)
   }
 
@@ -212,8 +212,7 @@ export class Journal<File extends { readonly size: number }, Change> {
 
   /** Returns undefined if the change is too large to undo, and has become durable. */
   #changeRange(file: File, from: number, to: number, perform: () => void): DirtyFile | undefined {
-    const dirty = this.#dirty.get(file) ?? new DirtyFile(file.size, this.#memory)
-    this.#dirty.set(file, dirty)
+    const dirty = this.#dirty.getOrInsertComputed(file, () => new DirtyFile(file.size, this.#memory))
     if (dirty.bytesToSave(from, to) > this.#limits.savedPagesMax * pageBytes) this.#saveEarly('memory', file)
     else dirty.save(from, to, offset => this.#storage.readPage(file, offset))
     perform()

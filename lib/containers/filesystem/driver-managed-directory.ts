@@ -58,16 +58,12 @@ class SharedTree extends ExternalTree {
    */
   protected override storeAttributes(node: HostInode): void {
     const { uid, gid, mode, special } = node.inode.attributes
-    const handle = PathHandle.openNoFollow(node.path)
+    using handle = PathHandle.openNoFollow(node.path)
     if (handle === undefined) return
-    try {
-      const isOwned = ignoreErrors(['EINVAL'], () => fs.lchownSync(node.path, uid, gid))
-      setAccess(handle, { mode: isOwned ? mode : mode & 0o1777 })
-      if (isOwned && special === undefined) attributeOverrides.delete(fileKeyOf(handle.stats))
-      else super.storeAttributes(node)
-    } finally {
-      handle.close()
-    }
+    const isOwned = ignoreErrors(['EINVAL'], () => fs.lchownSync(node.path, uid, gid))
+    setAccess(handle, { mode: isOwned ? mode : mode & 0o1777 })
+    if (isOwned && special === undefined) attributeOverrides.delete(fileKeyOf(handle.stats))
+    else super.storeAttributes(node)
   }
 }
 

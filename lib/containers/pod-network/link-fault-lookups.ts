@@ -82,7 +82,7 @@ export class LinkMap {
     for (const link of this.links.filter(({ from, to }) => identifies(sender, from) && identifies(receiver, to))) {
       const rules = rulesOf(link) ?? []
       if (rules.length > 0)
-        bySender.set(link.from, (bySender.get(link.from) ?? new Map()).set(link.to, table.chain('link', rules)))
+        bySender.getOrInsertComputed(link.from, () => new Map()).set(link.to, table.chain('link', rules))
     }
     const senders = new Map(
       [...bySender].map(([group, chains]) => [group, table.chain('from', this.#dispatch(receiver, chains))])
@@ -125,9 +125,12 @@ function groupsOf({ machines, links, traffic = noPodTraffic }: FaultedLinks): Ad
   const groups = new Map<string, AddressGroup>()
   const add = (range: string, machine: string, selections: readonly string[]): void => {
     const end: LinkEnd = [named.has(machine) ? machine : '', ...selections]
-    const group = groups.get(end.join('\n')) ?? { kind: selections.length === 0 ? 'machines' : 'pods', end, ranges: [] }
+    const group = groups.getOrInsertComputed(end.join('\n'), () => ({
+      kind: selections.length === 0 ? 'machines' : 'pods',
+      end,
+      ranges: []
+    }))
     group.ranges.push(range)
-    groups.set(end.join('\n'), group)
   }
   const ranges = Object.entries(machines)
   for (const [machine, range] of ranges) add(range, machine, [])

@@ -24,11 +24,9 @@ export function policyRules(table: NftTable, firewall: Firewall): string | undef
     const chainOf = (ruleIndexes: readonly number[]): string => {
       const allowed = () =>
         ruleIndexes.flatMap(index => matchesOf(table, firewall.gates[index] ?? {}, peer)).map(match => `${match}return`)
-      const name =
-        chainCache.get(ruleIndexes.join()) ??
+      return chainCache.getOrInsertComputed(ruleIndexes.join(), () =>
         table.chain(direction, [...allowed(), direction === 'into' ? 'goto lost' : 'drop'])
-      chainCache.set(ruleIndexes.join(), name)
-      return name
+      )
     }
     const chains = pods.flatMap(([address, { [direction]: ruleIndexes }]) =>
       ruleIndexes === undefined ? [] : [`${address} : jump ${chainOf(ruleIndexes)}`]
@@ -63,9 +61,8 @@ function serviceEgressRules(table: NftTable, firewall: Firewall, pods: readonly 
   const groupsByRules = new Map<string, { readonly out: readonly number[]; readonly addresses: string[] }>()
   for (const [address, { out }] of pods) {
     if (out === undefined) continue
-    const group = groupsByRules.get(out.join()) ?? { out, addresses: [] }
+    const group = groupsByRules.getOrInsert(out.join(), { out, addresses: [] })
     group.addresses.push(address)
-    groupsByRules.set(out.join(), group)
   }
   const groups = [...groupsByRules.values()]
   const isolated = groups.length === 0 ? undefined : table.set(groups.flatMap(({ addresses }) => addresses))

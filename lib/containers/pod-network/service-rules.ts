@@ -5,7 +5,7 @@
 // counters and affinities of other Services alone.
 
 import type { Listener, NatRule, NatTarget, SocketAddress } from '../../io/sockets/index.js'
-import { hexOf, sha256 } from '../../runtime/std/index.js'
+import { sha256 } from '../../runtime/std/index.js'
 import { nftRange } from './nft.js'
 import { podLinkPattern } from './routes.js'
 
@@ -159,7 +159,7 @@ function balancingRules(
 }
 
 const nameOf = (kind: string, content: string): string =>
-  `${kind}-${hexOf(sha256(new TextEncoder().encode(content))).slice(0, 16)}`
+  `${kind}-${sha256(new TextEncoder().encode(content)).toHex().slice(0, 16)}`
 
 /** Adds a chain and returns its name. Chains with the same rules and `owner` are shared. */
 function addChain(objects: Objects, kind: string, owner: string, rules: readonly string[]): string {

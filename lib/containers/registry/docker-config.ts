@@ -2,7 +2,7 @@
 //
 // Credentials are returned only for the registry that they are stored under, and error messages never quote the file.
 
-import { decodeBase64, decodeUtf8, matchesGlob, splitHostPort, tryAtob } from '../../runtime/std/index.js'
+import { decodeUtf8, matchesGlob, splitHostPort, tryAtob } from '../../runtime/std/index.js'
 import { lowerCaseFields, parseJsonObject } from './manifest.js'
 import { parseImage, splitRepository } from './reference.js'
 
@@ -115,7 +115,7 @@ function credentialsOf(entry: unknown): RegistryCredentials | undefined {
 
 /** Decodes an `auth` field. It strips the trailing line break that `echo user:password | base64` adds. */
 function decodeAuth(auth: string): readonly string[] {
-  const pair = tryAtob(auth) === undefined ? null : /^([^:]*):(.*)$/s.exec(decodeUtf8(decodeBase64(auth)))
+  const pair = tryAtob(auth) === undefined ? null : /^([^:]*):(.*)$/s.exec(decodeUtf8(Uint8Array.fromBase64(auth)))
   if (pair === null) throw new Error('an "auth" in it is not user:password in base64')
   return [pair[1] ?? '', (pair[2] ?? '').replace(/\r?\n$/, '')]
 }

@@ -67,7 +67,7 @@ export class RuncRuntime extends ProgramRuntime<RuncRuntimeOptions> implements C
     const version = yield* ask(this.#actor, queryTimeoutMs, 'version')
     const listed = yield* ask(this.#actor, queryTimeoutMs, 'listImages')
     if (!version.ok || !listed.ok) return
-    const images = [...listed.value].sort((a, b) => b.sizeBytes - a.sizeBytes).slice(0, imagesMax)
+    const images = listed.value.toSorted((a, b) => b.sizeBytes - a.sizeBytes).slice(0, imagesMax)
     const status = { version: `${this.name}://${version.value}`, images }
     if (JSON.stringify(status) === JSON.stringify(this.#status)) return
     this.#status = status

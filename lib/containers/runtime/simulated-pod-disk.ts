@@ -8,8 +8,7 @@ import type { PodDiskProtocol } from './pod-directories-protocol.js'
 export function simulatedPodDisks(): (owner: string) => AnyActor {
   const disks = new Map<string, Map<string, readonly RunOnDisk[]>>()
   return owner => {
-    const pods = disks.get(machineOf(owner)) ?? new Map<string, readonly RunOnDisk[]>()
-    disks.set(machineOf(owner), pods)
+    const pods = disks.getOrInsertComputed(machineOf(owner), () => new Map())
     return definePort<Pick<PodDiskProtocol, 'createLog' | 'list' | 'removePod'>>({
       name: 'pod-disk',
       on: {

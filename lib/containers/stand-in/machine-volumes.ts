@@ -103,9 +103,8 @@ export class MachineVolumes {
   track({ pod, volumes }: ContainerConfig): void {
     const owned = volumesOwnedBy(pod.uid, volumes)
     if (owned.length === 0) return
-    const names = this.#namesByPodUid.get(pod.uid) ?? new Set()
+    const names = this.#namesByPodUid.getOrInsertComputed(pod.uid, () => new Set())
     for (const { name } of owned) names.add(name)
-    this.#namesByPodUid.set(pod.uid, names)
   }
 
   /** Removes the volumes of every pod that has no container left. */

@@ -89,7 +89,7 @@ function choicesOf({ selections }: AffectedTargets): PodSelection[] {
   const labelled: PodSelection[] = []
   for (const { namespace, name, selector = '' } of selections) {
     if (name === undefined) labelled.push({ namespace, selector })
-    else if (namesByNamespace.get(namespace)?.push(name) === undefined) namesByNamespace.set(namespace, [name])
+    else namesByNamespace.getOrInsert(namespace, []).push(name)
   }
   return [...labelled, ...[...namesByNamespace].map(([namespace, names]) => ({ namespace, names }))]
 }

@@ -134,8 +134,8 @@ export class Targets {
       [...this.#options.machines, ...[...this.#stableActors.keys()].map(machineOf)].filter(name => name !== 'root')
     )
     const [onMachine, inThread] = [
-      groupBy(parts, ({ address }) => machineOf(address)),
-      groupBy(parts, ({ thread }) => thread)
+      Map.groupBy(parts, ({ address }) => machineOf(address)),
+      Map.groupBy(parts, ({ thread }) => thread)
     ]
     this.#index = { running, components, parts, machines, onMachine, inThread }
     return this.#index
@@ -154,14 +154,4 @@ function withControllers(parts: readonly ActorPlacement[], onMachine: readonly A
       ({ address, actor, parent }) => actor === 'controller' && addresses.has(parent) && !addresses.has(address)
     )
   ]
-}
-
-function groupBy(
-  parts: readonly ActorPlacement[],
-  keyOf: (component: ActorPlacement) => string
-): Map<string, ActorPlacement[]> {
-  const groups = new Map<string, ActorPlacement[]>()
-  for (const component of parts)
-    if (groups.get(keyOf(component))?.push(component) === undefined) groups.set(keyOf(component), [component])
-  return groups
 }

@@ -96,11 +96,9 @@ export class Cluster implements ControlledCluster {
   #objects: KabukiApiGroup | undefined
   #history: RequestHistory | undefined
   #stopped: Promise<void> | undefined
-  #resolveEnded: () => void = () => undefined
+  readonly #end = Promise.withResolvers<void>()
   /** Resolves when the cluster has stopped, for whatever reason. */
-  readonly ended = new Promise<void>(resolve => {
-    this.#resolveEnded = resolve
-  })
+  readonly ended = this.#end.promise
 
   private constructor(assembly: ClusterAssembly, stopping: AbortController) {
     const { dataDir, port, pagePort } = assembly.resources
@@ -187,10 +185,7 @@ export class Cluster implements ControlledCluster {
     if (options.signal?.aborted === true) stop()
     options.signal?.addEventListener('abort', stop, { once: true })
     const config = resolveClusterConfig(options)
-    let resolveCreated: (cluster: Cluster) => void = () => undefined
-    const created = new Promise<Cluster>(resolve => {
-      resolveCreated = resolve
-    })
+    const { promise: created, resolve: resolveCreated } = Promise.withResolvers<Cluster>()
     let membership: Membership | undefined
     let resources: HostResources | undefined
     let cluster: Cluster | undefined
@@ -389,7 +384,7 @@ export class Cluster implements ControlledCluster {
     this.#clockSaver.stop()
     await this.membership?.leave()
     await this.#resources.release()
-    this.#resolveEnded()
+    this.#end.resolve()
   }
 }
 

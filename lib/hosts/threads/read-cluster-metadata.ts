@@ -7,6 +7,7 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { nanoid } from 'nanoid'
 import { type ClusterConfig, noNodeChanges, workerIndex } from '../../kubernetes/topology/index.js'
+import { openFile } from '../../runtime/platform/index.js'
 import { markFileOf, marksFolder } from '../../runtime/threads/index.js'
 import { clusterIdOf, segmentHeaderBytes } from '../../store/wal/index.js'
 import { type ClusterFacts, readFacts } from './data-dir.js'
@@ -121,12 +122,8 @@ function missingMetadataMessage(dataDir: string, members: readonly string[]): st
 
 function readSegmentHeader(file: string): Uint8Array {
   const head = new Uint8Array(segmentHeaderBytes)
-  const descriptor = fs.openSync(file, 'r')
-  try {
-    return head.subarray(0, fs.readSync(descriptor, head))
-  } finally {
-    fs.closeSync(descriptor)
-  }
+  using segment = openFile(file, 'r')
+  return head.subarray(0, fs.readSync(segment.fd, head))
 }
 
 /**

@@ -2,7 +2,7 @@
 // almost no CPU time, so they do not make a password hard to guess.
 
 import { type Actor, type Flow, reject, sleep } from '../../runtime/actor/index.js'
-import { hexOf, sha256 } from '../../runtime/std/index.js'
+import { sha256 } from '../../runtime/std/index.js'
 import { tokenAlphabet, tokenLength } from './passwords.js'
 import type { CryptoProtocol } from './protocol.js'
 
@@ -50,4 +50,4 @@ export function createSimulatedCryptoPort(): Actor<CryptoProtocol, void, null> {
 
 const signatureOf = (keyPem: string, text: string): string => hashOf(keyPem, text).replace(/^.*\$/s, '')
 
-const hashOf = (salt: string, password: string): string => `sha256$${salt}$${hexOf(sha256(`${salt} ${password}`))}`
+const hashOf = (salt: string, password: string): string => `sha256$${salt}$${sha256(`${salt} ${password}`).toHex()}`

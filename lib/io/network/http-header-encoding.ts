@@ -37,9 +37,8 @@ function groupByName(rawHeaders: readonly string[]): Map<string, string[]> {
   const groups = new Map<string, string[]>()
   for (let index = 0; index < rawHeaders.length; index += 2) {
     const name = (rawHeaders[index] as string).toLowerCase()
-    const values = groups.get(name) ?? []
+    const values = groups.getOrInsert(name, [])
     values.push(rawHeaders[index + 1] as string)
-    groups.set(name, values)
   }
   return groups
 }

@@ -73,9 +73,7 @@ export class ObjectStore<T extends ApiObject> implements Lister<T> {
       if (old !== undefined)
         for (const value of indexer(old)) if (!values.includes(value)) removeFrom(objects, value, key)
       for (const value of values) {
-        const bucket = objects.get(value)
-        if (bucket === undefined) objects.set(value, new Map([[key, object]]))
-        else bucket.set(key, object)
+        objects.getOrInsertComputed(value, () => new Map()).set(key, object)
       }
     }
     return old

@@ -60,13 +60,10 @@ function createDecoder<Event>(parseLine: (line: string) => Event): (chunk: Uint8
   // Caching by identity is safe because a chunk is never modified after it is sent.
   const cache = new WeakMap<Uint8Array, readonly Event[]>()
   return chunk => {
-    let events = cache.get(chunk)
-    if (events === undefined) {
+    return cache.getOrInsertComputed(chunk, () => {
       const lines = decoder.decode(chunk).split('\n')
-      events = lines.filter(line => line !== '').map(parseLine)
-      cache.set(chunk, events)
-    }
-    return events
+      return lines.filter(line => line !== '').map(parseLine)
+    })
   }
 }
 

@@ -1,7 +1,7 @@
 // Builds a container's environment and expands `$(NAME)` in its command, like upstream's makeEnvironmentVariables. The
 // functions are pure: the caller fetches the required ConfigMaps and Secrets and passes them in.
 
-import { decodeBase64, decodeUtf8, joinHostPort } from '../../runtime/std/index.js'
+import { decodeUtf8, joinHostPort } from '../../runtime/std/index.js'
 import type { ConfigMap, Container, EnvVar, Pod, Secret, Service } from '../kinds/index.js'
 import { setOwn } from '../object/index.js'
 import { type DownwardApiContext, fallbackLimits, fieldValue, resourceValue } from './downward-api.js'
@@ -196,4 +196,4 @@ export function serviceVariables(
   return env
 }
 
-const utf8 = (base64: string): string => decodeUtf8(decodeBase64(base64))
+const utf8 = (base64: string): string => decodeUtf8(Uint8Array.fromBase64(base64))

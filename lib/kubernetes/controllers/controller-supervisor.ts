@@ -59,8 +59,10 @@ export class ControllerSupervisor {
   }
 
   *restartAfterBackOff(definition: ControllerDefinition): Flow<void> {
-    const backOff = this.#backOffsByName.get(definition.name) ?? new BackOff(restartLimits, this.#ctx.random)
-    this.#backOffsByName.set(definition.name, backOff)
+    const backOff = this.#backOffsByName.getOrInsertComputed(
+      definition.name,
+      () => new BackOff(restartLimits, this.#ctx.random)
+    )
     yield* sleep('monotonic', backOff.nextMs())
     this.start(definition)
   }

@@ -2,7 +2,6 @@
 // object references to resources.
 
 import type { Flow } from '../../runtime/actor/index.js'
-import { addToMultimap } from '../../runtime/std/index.js'
 import { type ApiClient, type ApiResult, groupResource, type Resource } from '../client/index.js'
 import { kabukiGroup } from '../names/index.js'
 import { apiVersionOf } from '../object/index.js'
@@ -70,7 +69,7 @@ export function* discover(
   for (const groupVersion of groupVersions.filter(({ group }) => includesGroup(group))) {
     const served = yield* discoverVersion(client, groupVersion)
     for (const resource of served.ok ? served.value : []) {
-      if (!resources.has(groupResource(resource))) resources.set(groupResource(resource), resource)
+      resources.getOrInsert(groupResource(resource), resource)
     }
     // A 404 is not a failure. It means that the version was removed after the groups were listed.
     if (!served.ok && served.error.code !== 404)
@@ -141,11 +140,7 @@ export class RestMapper {
 
   /** Replaces the cached mappings with a discovery result, but keeps those of the groups whose discovery failed. */
   update(discovery: DiscoveryResult): void {
-    const served = new Map<string, DiscoveredResource[]>()
-    for (const resource of discovery.resources) {
-      const apiVersion = apiVersionOf(resource)
-      addToMultimap(served, apiVersion, resource)
-    }
+    const served = Map.groupBy(discovery.resources, resource => apiVersionOf(resource))
     const retained = [...this.#served].filter(
       ([, [first]]) => first !== undefined && isGroupIncomplete(discovery, first.group)
     )

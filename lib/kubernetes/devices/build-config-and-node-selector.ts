@@ -17,8 +17,7 @@ export function configurationOf(
 ): Configuration[] {
   const alternatives = [...new Set(assignments.map(assignment => assignment.alternative))]
   const byClass = new Map<DeviceClass, string[]>()
-  for (const alternative of alternatives)
-    byClass.set(alternative.class, [...(byClass.get(alternative.class) ?? []), alternative.name])
+  for (const alternative of alternatives) byClass.getOrInsert(alternative.class, []).push(alternative.name)
   const classConfigs = [...byClass].flatMap(([{ spec: classSpec }, requests]) =>
     (classSpec.config ?? []).map(config => ({ ...config, requests, source: 'FromClass' }))
   )

@@ -4,7 +4,7 @@
 // Only the slices of a pool's newest generation count. Pools are sorted by name, except that those whose devices have
 // binding conditions come last.
 
-import { addToMultimap, getOwn } from '../../runtime/std/index.js'
+import { getOwn } from '../../runtime/std/index.js'
 import { defaultGates } from '../feature-gates/index.js'
 import type { Counters, Device, DeviceNodeSelection, ResourceSlice } from '../kinds/index.js'
 
@@ -42,10 +42,10 @@ export class DevicePools {
   set(slice: ResourceSlice): void {
     this.delete(slice)
     this.#slices.set(slice.metadata.name ?? '', slice)
-    this.#slicesByPool.set(poolNameOf(slice), (this.#slicesByPool.get(poolNameOf(slice)) ?? new Set()).add(slice))
+    this.#slicesByPool.getOrInsertComputed(poolNameOf(slice), () => new Set()).add(slice)
     const { nodeName = '' } = slice.spec
     if (nodeName === '') this.#multiNodeSlices.add(slice)
-    else this.#slicesByNode.set(nodeName, (this.#slicesByNode.get(nodeName) ?? new Set()).add(slice))
+    else this.#slicesByNode.getOrInsertComputed(nodeName, () => new Set()).add(slice)
   }
 
   delete({ metadata }: ResourceSlice): void {
@@ -77,9 +77,9 @@ export class DevicePools {
     const shared = [...this.#multiNodeSlices].filter(slice =>
       isPerDevice(slice) ? slice.spec.devices?.some(isAccessible) : isAccessible(slice.spec)
     )
-    const accessibleByPool = new Map<string, ResourceSlice[]>()
-    for (const slice of [...(this.#slicesByNode.get(node.name) ?? []), ...shared])
-      addToMultimap(accessibleByPool, poolNameOf(slice), slice)
+    const accessibleByPool = Map.groupBy([...(this.#slicesByNode.get(node.name) ?? []), ...shared], slice =>
+      poolNameOf(slice)
+    )
     const pools = [...accessibleByPool].flatMap(([name, slices]): DevicePool[] => {
       const nodeSlices = newestOf(slices)
       const allSlices = isComplete(nodeSlices) || !gates.has('DRACompletePools') ? nodeSlices : this.#newest(name)

@@ -49,8 +49,7 @@ function isSelected(
 }
 
 function evaluateSelector(device: Device, driver: string, expression: string): boolean | string {
-  const deviceResults = resultCache.get(device) ?? new Map<string, boolean | string>()
-  resultCache.set(device, deviceResults)
+  const deviceResults = resultCache.getOrInsertComputed(device, () => new Map())
   // The key includes the driver, because slices of two drivers may share one object for identical devices.
   const key = `${driver} ${expression}`
   const cached = deviceResults.get(key)

@@ -34,9 +34,7 @@ export class FloodRequests {
       return this.#updates.getOrInsertComputed(subject?.latest as ApiObject, object =>
         this.#buildUpdate(object, mark())
       )
-    const request = this.#constant.get(name) ?? this.#buildConstant(name)
-    this.#constant.set(name, request)
-    return request
+    return this.#constant.getOrInsertComputed(name, () => this.#buildConstant(name))
   }
 
   /** Reads the object that an update needs. */

@@ -1,7 +1,6 @@
 // Finds problems with a cluster's actors, from their state and the facts that they publish.
 
 import { type ActorFacts, machineOf } from '../../runtime/actor/index.js'
-import { addToMultimap } from '../../runtime/std/index.js'
 import { floodClientActor, isHeldByOtherMember } from '../names/index.js'
 import type { ActorLine, Problem } from './cluster-status.js'
 import { leadershipOf } from './leadership.js'
@@ -37,11 +36,7 @@ export const expectedComponents = (components: readonly ComponentState[]): Compo
 
 /** A machine on which nothing runs counts as one problem. */
 export function componentProblems(components: readonly ComponentState[]): Problem[] {
-  const machines = new Map<string, ComponentState[]>()
-  for (const component of components) {
-    const name = machineOf(component.address)
-    addToMultimap(machines, name, component)
-  }
+  const machines = Map.groupBy(components, component => machineOf(component.address))
   return [...machines].flatMap(([name, onMachine]): Problem[] => {
     if (name === 'root' || onMachine.some(({ state }) => state === 'running'))
       return onMachine.flatMap(component => problemsWith(component, onMachine))

@@ -1,7 +1,7 @@
 // Describes faulty links between machines in a few sentences. A fault that divides the machines into two sides, or that
 // isolates some of them, takes one sentence, however many links it affects.
 
-import { addToMultimap, firstNames, formatCount } from '../../runtime/std/index.js'
+import { firstNames, formatCount } from '../../runtime/std/index.js'
 
 /** Maps each machine to those at the other end of its faulty links. */
 type Peers = Map<string, Set<string>>
@@ -41,15 +41,14 @@ export function describeLinks(machines: readonly string[], links: readonly strin
     sentences.push(describeBlock(block, machines, phrase))
     removeBlock(peers, block)
   }
-  const pairs = [...peers.values()].reduce((sum, { size }) => sum + size, 0) / 2
+  const pairs = peers.values().reduce((sum, { size }) => sum + size, 0) / 2
   if (pairs === 0) return sentences
   return [...sentences, `${formatCount(pairs, 'more pair')} of machines ${phrase.plural} each other`]
 }
 
 function peersOf(links: readonly string[]): Peers {
   const peers: Peers = new Map()
-  const add = (name: string, peer: string): void =>
-    void peers.set(name, (peers.get(name) ?? new Set<string>()).add(peer))
+  const add = (name: string, peer: string): void => void peers.getOrInsertComputed(name, () => new Set()).add(peer)
   for (const link of links) {
     const [from = '', to = ''] = link.split('>')
     add(from, to)
@@ -81,8 +80,8 @@ function largestBlockOf(peers: Peers): Block {
   const sides = new Map<string, string[]>()
   const meshes = new Map<string, string[]>()
   for (const [name, own] of peers) {
-    addToMultimap(sides, [...own].sort().join(' '), name)
-    addToMultimap(meshes, [name, ...own].sort().join(' '), name)
+    sides.getOrInsert([...own].sort().join(' '), []).push(name)
+    meshes.getOrInsert([name, ...own].sort().join(' '), []).push(name)
   }
   const blocks: Block[] = [...sides].map(([key, side]) => ({ side, otherSide: key.split(' ') }))
   for (const side of meshes.values()) if (side.length > 2) blocks.push({ side, otherSide: side })
@@ -108,7 +107,7 @@ function describeBlock({ side, otherSide }: Block, machines: readonly string[], 
 }
 
 function formatNames(names: readonly string[]): string {
-  const sorted = [...names].sort((a, b) => (sortKeyOf(a) < sortKeyOf(b) ? -1 : 1))
+  const sorted = names.toSorted((a, b) => (sortKeyOf(a) < sortKeyOf(b) ? -1 : 1))
   if (sorted.length > namesMax + 1) return firstNames(sorted, namesMax)
   return sorted.join(', ').replace(/, (?=[^,]*$)/, ' and ')
 }

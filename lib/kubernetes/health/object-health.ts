@@ -26,12 +26,9 @@ const health = (level: HealthLevel, text: string, reason = ''): Health => ({ lev
 const cache = new WeakMap<TracedObject, Health>() // Caching by identity is safe because traced objects are immutable.
 
 export function healthOf(object: TracedObject): Health {
-  let found = cache.get(object)
-  if (found === undefined) {
-    found = isBeingDeleted(object) ? terminatingHealth(object) : healthByKind(object)
-    cache.set(object, found)
-  }
-  return found
+  return cache.getOrInsertComputed(object, () =>
+    isBeingDeleted(object) ? terminatingHealth(object) : healthByKind(object)
+  )
 }
 
 const kindsWithObservedGeneration = new Set([

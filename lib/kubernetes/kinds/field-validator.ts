@@ -38,9 +38,10 @@ export class FieldValidator extends FieldWalker {
   isRepeated<T>(items: readonly T[], index: number, keyOf: (item: T) => unknown = item => item): boolean {
     if (index === 0) return false
     this.#firstIndexes ??= new Map()
-    const firstIndexes =
-      this.#firstIndexes.get(items) ?? new Map(items.map((item, at) => [keyOf(item), at] as const).reverse())
-    this.#firstIndexes.set(items, firstIndexes)
+    const firstIndexes = this.#firstIndexes.getOrInsertComputed(
+      items,
+      () => new Map(items.map((item, at) => [keyOf(item), at] as const).reverse())
+    )
     return firstIndexes.get(keyOf(items[index] as T)) !== index
   }
 

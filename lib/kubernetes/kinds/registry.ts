@@ -144,7 +144,7 @@ const served: readonly Kind[] = [
 const sortKeyOf = ({ group, plural }: Kind): string => `${group} ${plural}`
 
 /** The kinds of all versions, in discovery order: by group, then by name. */
-export const allKinds: readonly Kind[] = [...served].sort((a, b) => (sortKeyOf(a) < sortKeyOf(b) ? -1 : 1))
+export const allKinds: readonly Kind[] = served.toSorted((a, b) => (sortKeyOf(a) < sortKeyOf(b) ? -1 : 1))
 
 /** The kinds that every cluster serves, regardless of feature gates. */
 export const kinds: readonly Kind[] = allKinds.filter(({ gate }) => gate === undefined)
@@ -158,12 +158,10 @@ export const kindsForGates = memoizeByObject(bindServedKinds)
 function bindServedKinds(gates: Gates): readonly Kind[] {
   const boundKinds = new Map<Kind, Kind>()
   const bindGates = (kind: Kind): Kind => {
-    const bound = boundKinds.get(kind) ?? {
+    return boundKinds.getOrInsertComputed(kind, () => ({
       ...withGates(kind, gates),
       ...(kind.viewOf && { viewOf: { ...kind.viewOf, kind: bindGates(kind.viewOf.kind) } })
-    }
-    boundKinds.set(kind, bound)
-    return bound
+    }))
   }
   return allKinds.filter(({ gate }) => gate === undefined || gates.has(gate)).map(bindGates)
 }

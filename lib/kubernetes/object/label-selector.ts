@@ -147,11 +147,11 @@ function matchesRequirement(
 const isInteger = (text: string): boolean => /^-?[0-9]{1,19}$/.test(text)
 
 function sortByKey(requirements: readonly LabelRequirement[]): LabelRequirement[] {
-  return [...requirements].sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0))
+  return requirements.toSorted((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0))
 }
 
 function formatRequirement({ key, operator, values }: LabelRequirement): string {
-  const list = [...values].sort().join(',')
+  const list = values.toSorted().join(',')
   switch (operator) {
     case 'exists':
       return key

@@ -112,7 +112,7 @@ function recordsOf({ name, type }: DnsQuestion, source: ClusterDnsSource): DnsRe
 }
 
 function resolveService(name: string, type: string, labels: readonly string[], source: ClusterDnsSource): DnsResponse {
-  const [namespace, serviceName, first, second, ...more] = [...labels].reverse()
+  const [namespace, serviceName, first, second, ...more] = labels.toReversed()
   if (serviceName === undefined)
     return [...source.services()].some(({ metadata }) => metadata.namespace === namespace) ? noData : nxDomain
   const service = source.service(`${namespace}/${serviceName}`)

@@ -6,7 +6,7 @@
 
 import { type AwaitedBackends, socketsPort } from '../../io/sockets/index.js'
 import type { Context } from '../../runtime/actor/index.js'
-import { addToMultimap, joinHostPort } from '../../runtime/std/index.js'
+import { joinHostPort } from '../../runtime/std/index.js'
 import { ruleName, type ServiceListener } from './service-routing-rules.js'
 
 export class ListenerGate {
@@ -29,8 +29,7 @@ export class ListenerGate {
    * endpoints.
    */
   merge(reported: readonly ServiceListener[]): Map<string, ServiceListener> {
-    const byName = new Map<string, ServiceListener[]>()
-    for (const listener of reported) addToMultimap(byName, ruleName(listener), listener)
+    const byName = Map.groupBy(reported, listener => ruleName(listener))
     for (const name of this.#admitted) if (!byName.has(name)) this.#admitted.delete(name)
     const desired = new Map<string, ServiceListener>()
     const awaited: AwaitedBackends[] = []

@@ -231,7 +231,7 @@ export class NodeSearch {
       : {
           ...found,
           unexaminedRejection: rejection(
-            `node(s) didn't satisfy plugin(s) [${[...restrictedBy].sort().join(' ')}]`,
+            `node(s) didn't satisfy plugin(s) [${restrictedBy.toSorted().join(' ')}]`,
             false
           )
         }

@@ -1,7 +1,7 @@
 // Computes the volume and attachment names that the attach/detach controller, kubelets and CSI drivers must agree on
 // (pkg/volume/csi).
 
-import { hexOf, sha256 } from '../../runtime/std/index.js'
+import { sha256 } from '../../runtime/std/index.js'
 import type { CSIDriver, PersistentVolume } from '../kinds/index.js'
 
 /** Returns `csi-` followed by the SHA-256 hash of the strings. */
@@ -9,7 +9,7 @@ export function hashedCsiName(...texts: readonly string[]): string {
   return `csi-${hexHash(...texts)}`
 }
 
-export const hexHash = (...texts: readonly string[]): string => hexOf(sha256(texts.join('')))
+export const hexHash = (...texts: readonly string[]): string => sha256(texts.join('')).toHex()
 
 export const attachmentName = ({ spec: { csi } }: PersistentVolume, node: string): string =>
   hashedCsiName(csi?.volumeHandle ?? '', csi?.driver ?? '', node)

@@ -1,7 +1,7 @@
 // Resolves the type and value of a YAML scalar like go-yaml v2 (resolve.go), and converts it to a string for use as a
 // map key.
 
-import { decodeBase64, decodeUtf8 } from '../../runtime/std/index.js'
+import { decodeUtf8 } from '../../runtime/std/index.js'
 import { narrowInt64 } from '../object/index.js'
 
 export interface ScalarValue {
@@ -110,7 +110,7 @@ const isTimestamp = (text: string): boolean =>
 
 function decodeBinaryScalar(text: string): string {
   try {
-    return decodeUtf8(decodeBase64(text))
+    return decodeUtf8(Uint8Array.fromBase64(text))
   } catch {
     throw new Error('!!binary value contains invalid base64 data')
   }

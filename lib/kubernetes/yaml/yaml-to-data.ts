@@ -137,7 +137,7 @@ class YamlReader {
       if (isMergeKey(key)) {
         this.#count(key)
         // Merge in reverse order, because earlier maps in the list take precedence.
-        for (const item of value.type === 'list' ? [...value.items].reverse() : [value]) this.#merge(map, item, line)
+        for (const item of value.type === 'list' ? value.items.toReversed() : [value]) this.#merge(map, item, line)
         continue
       }
       const name = this.#keyOf(key)

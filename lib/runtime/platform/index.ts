@@ -20,6 +20,7 @@ export {
 } from './local-sockets.js'
 export { detectOverload, hasSpareCores, watchForOverload } from './machine-load.js'
 export { hasScreen, openBrowser } from './open-browser.js'
+export { openFile } from './open-file.js'
 export { hasLinuxKernel } from './operating-system.js'
 export { wouldShadowListener } from './port-shadowing.js'
 export {

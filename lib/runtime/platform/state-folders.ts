@@ -3,6 +3,7 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
+import { openFile } from './open-file.js'
 
 /** The folder in which commands keep their state by default. Everything in it is kabuki's. */
 export const stateFolderName = '.kabuki'
@@ -69,10 +70,6 @@ function addRules(folder: string, rules: readonly string[]): void {
   if (missing.length === 0 || existing.includes(everything)) return
   const separator = existing.some(line => line !== '') ? '\n' : ''
   const { O_WRONLY, O_CREAT, O_APPEND, O_NOFOLLOW } = fs.constants
-  const descriptor = fs.openSync(path.join(folder, ignoreFile), O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW, 0o644)
-  try {
-    fs.writeFileSync(descriptor, `${separator}${[heading, ...missing].join('\n')}\n`)
-  } finally {
-    fs.closeSync(descriptor)
-  }
+  using opened = openFile(path.join(folder, ignoreFile), O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW, 0o644)
+  fs.writeFileSync(opened.fd, `${separator}${[heading, ...missing].join('\n')}\n`)
 }

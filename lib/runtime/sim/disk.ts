@@ -40,14 +40,13 @@ export class MachineDisk {
   }
 
   volume(owner: string): SimVolume {
-    let volume = this.#volumes.get(owner)
-    if (volume === undefined) {
-      volume = new SimVolume(this.#random, bytes => {
-        this.#usedBytes += bytes
-      })
-      this.#volumes.set(owner, volume)
-    }
-    return volume
+    return this.#volumes.getOrInsertComputed(
+      owner,
+      () =>
+        new SimVolume(this.#random, bytes => {
+          this.#usedBytes += bytes
+        })
+    )
   }
 
   /** Interrupts the writes of an actor that has died while its machine keeps running. */

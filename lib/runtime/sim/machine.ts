@@ -31,11 +31,6 @@ export class SimMachine {
 
   /** Returns the thread with this name, creating it if necessary. It may not be running. */
   thread(name: string): SimThread {
-    let thread = this.threads.get(name)
-    if (thread === undefined) {
-      thread = new SimThread(this.#world, this, name)
-      this.threads.set(name, thread)
-    }
-    return thread
+    return this.threads.getOrInsertComputed(name, () => new SimThread(this.#world, this, name))
   }
 }

@@ -253,13 +253,10 @@ export class World {
   // Machines and actors --------------------------------------------------------------------------------
 
   machine(name: string): SimMachine {
-    let machine = this.machines.get(name)
-    if (machine === undefined) {
+    return this.machines.getOrInsertComputed(name, () => {
       const disk = { ...diskDefaults, ...this.options.disk }
-      machine = new SimMachine(this, name, seededRandom(forkSeed(this.random)), disk, name === rootMachine)
-      this.machines.set(name, machine)
-    }
-    return machine
+      return new SimMachine(this, name, seededRandom(forkSeed(this.random)), disk, name === rootMachine)
+    })
   }
 
   findMachine(name: string): SimMachine | undefined {

@@ -1,22 +1,16 @@
-// Encodes and decodes Base64 in the standard and URL-safe alphabets (RFC 4648, sections 4 and 5).
-//
-// For ASCII text such as PEM, `btoa` and `atob` can be used directly.
+// Base64 as tokens use it (RFC 4648, section 5), and decoding that does not throw.
 
-import { base64, base64url, binary } from '@peculiar/utils/encoding'
+import { binary } from '@peculiar/utils/encoding'
 
-/** A string argument is treated as one byte per character. */
-export const encodeBase64 = (bytes: Uint8Array | string): string =>
-  typeof bytes === 'string' ? btoa(bytes) : base64.encode(bytes)
+/** Encodes with the URL-safe alphabet and without padding. A string is treated as one byte per character. */
+export function encodeBase64Url(data: Uint8Array | string): string {
+  const bytes = typeof data === 'string' ? binary.decode(data) : data
+  return bytes.toBase64({ alphabet: 'base64url', omitPadding: true })
+}
 
-/** Encodes with the URL-safe alphabet and without padding, as tokens require. */
-export const encodeBase64Url = (bytes: Uint8Array | string): string =>
-  base64url.encode(typeof bytes === 'string' ? binary.decode(bytes) : bytes)
-
-/** Throws if the text is not valid Base64. Padding is optional, and whitespace is ignored. */
-export const decodeBase64 = (text: string): Uint8Array => binary.decode(atob(text))
-
+/** Also accepts the standard alphabet. Throws if the text is not valid Base64. */
 export const decodeBase64Url = (text: string): Uint8Array =>
-  decodeBase64(text.replaceAll('-', '+').replaceAll('_', '/'))
+  Uint8Array.fromBase64(text.replaceAll('-', '+').replaceAll('_', '/'))
 
 /** Works like `atob`, but returns undefined if the text is not valid Base64. */
 export function tryAtob(text: string): string | undefined {

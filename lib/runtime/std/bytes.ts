@@ -1,6 +1,5 @@
 // Operations on `Uint8Array` for platform-independent code, which cannot use Node's `Buffer`.
 
-import { bytesToHex } from '@noble/hashes/utils.js'
 import { binary } from '@peculiar/utils/encoding'
 
 /** Concatenates byte arrays. A single array is returned without being copied. */
@@ -26,8 +25,6 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
 
 export const equalBytes = (a: Uint8Array, b: Uint8Array): boolean =>
   a === b || (a.length === b.length && compareBytes(a, b) === 0)
-
-export const hexOf = (bytes: Uint8Array): string => bytesToHex(bytes)
 
 /** Returns a string with one character per byte, which is the format that `atob` and `btoa` use. */
 export const toBinaryString = (bytes: Uint8Array): string => binary.encode(bytes)

@@ -2,8 +2,9 @@
 // kabuki code.
 
 export { assert, unreachable } from './assert.js'
-export { decodeBase64, decodeBase64Url, encodeBase64, encodeBase64Url, tryAtob } from './base64.js'
-export { compareBytes, concatBytes, equalBytes, hexOf, toBinaryString } from './bytes.js'
+export { decodeBase64Url, encodeBase64Url, tryAtob } from './base64.js'
+export { binarySearch } from './binary-search.js'
+export { compareBytes, concatBytes, equalBytes, toBinaryString } from './bytes.js'
 export {
   decodePackedValue,
   isPacked,
@@ -39,7 +40,6 @@ export {
 } from './ip.js'
 export { isWithin } from './is-path-within-folder.js'
 export { LinkedQueue, type LinkedQueueNode, unlink } from './linked-queue.js'
-export { addToMultimap, binarySearch } from './lists.js'
 export { lzCompress, lzDecompress } from './lz77.js'
 export { memoizeByObject } from './memoize.js'
 export { getOwn, setOwn } from './own-keys.js'

@@ -76,15 +76,12 @@ const decoder = new TextDecoder()
 const eventsByChunk = new WeakMap<Uint8Array, readonly WatchEvent[]>()
 
 function parseEvents(bytes: Uint8Array): readonly WatchEvent[] {
-  let events = eventsByChunk.get(bytes)
-  if (events === undefined) {
-    events = decoder
+  return eventsByChunk.getOrInsertComputed(bytes, () =>
+    decoder
       .decode(bytes)
       .split('\n')
       .flatMap(line => parseEvent(line) ?? [])
-    eventsByChunk.set(bytes, events)
-  }
-  return events
+  )
 }
 
 function parseEvent(line: string): WatchEvent | undefined {

@@ -139,15 +139,13 @@ export class Auth {
   }
 
   #permissionsOf(user: User): UserPermissions {
-    const cached = this.#permissionCache.get(user.name)
-    if (cached !== undefined) return cached
-    const permissions = user.roles.flatMap(role => this.#roles.get(role)?.permissions ?? [])
-    const permitted = {
-      read: new PermittedKeys(permissions.filter(({ access }) => access !== 'write')),
-      write: new PermittedKeys(permissions.filter(({ access }) => access !== 'read'))
-    }
-    this.#permissionCache.set(user.name, permitted)
-    return permitted
+    return this.#permissionCache.getOrInsertComputed(user.name, () => {
+      const permissions = user.roles.flatMap(role => this.#roles.get(role)?.permissions ?? [])
+      return {
+        read: new PermittedKeys(permissions.filter(({ access }) => access !== 'write')),
+        write: new PermittedKeys(permissions.filter(({ access }) => access !== 'read'))
+      }
+    })
   }
 
   #bumpRevision(): undefined {

@@ -65,7 +65,7 @@ const isBefore = (a: string | undefined, b: string | undefined): boolean =>
   a !== undefined && (b === undefined || a < b)
 
 function mergeIntervals(intervals: readonly Interval[]): Interval[] {
-  const ascending = [...intervals].sort((a, b) => (a.begin < b.begin ? -1 : a.begin > b.begin ? 1 : 0))
+  const ascending = intervals.toSorted((a, b) => (a.begin < b.begin ? -1 : a.begin > b.begin ? 1 : 0))
   const result: Interval[] = []
   for (const next of ascending) {
     const last = result.at(-1)

@@ -5,7 +5,6 @@
 // breaks, the group resumes where it left off.
 
 import { type Failure, type Flow, type FlowHandle, type Source, sleep } from '../../runtime/actor/index.js'
-import { addToMultimap } from '../../runtime/std/index.js'
 import type { StoreEvent, StoreWatch, StoreWatchBatch } from '../storage/index.js'
 import { grpcStatusOf } from './errors.js'
 import type { Gateway } from './gateway.js'
@@ -114,7 +113,7 @@ export class WatchGroup {
         if (subscriber.startRevision > first || subscriber.fragment)
           this.#sendIndividually(subscriber, revision, events)
         else {
-          addToMultimap(callsByWatchId, subscriber.watchId, subscriber.callId)
+          callsByWatchId.getOrInsert(subscriber.watchId, []).push(subscriber.callId)
         }
       }
       const messages = callsByWatchId.size > 0 ? events.map(toEventMessage) : []

@@ -19,9 +19,7 @@ export class RangeIndex<R extends KeyRange> {
 
   add(range: R): void {
     if (isSingleKey(range)) {
-      const found = this.#exact.get(range.key)
-      if (found === undefined) this.#exact.set(range.key, new Set([range]))
-      else found.add(range)
+      this.#exact.getOrInsertComputed(range.key, () => new Set()).add(range)
       return
     }
     if (this.#pendingRemovals.delete(range)) return

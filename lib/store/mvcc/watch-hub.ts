@@ -244,11 +244,9 @@ export class WatchHub {
         continue
       }
       const name = `${watcher.nextRevision} ${watcher.group.name}`
-      let batch = batches.get(name)
-      if (batch === undefined) {
-        batch = this.#readHistory(watcher.group, watcher.nextRevision, budget)
-        batches.set(name, batch)
-      }
+      const batch = batches.getOrInsertComputed(name, () =>
+        this.#readHistory(watcher.group, watcher.nextRevision, budget)
+      )
       batch.ids.push(watcher.id)
       watcher.nextRevision = batch.nextRevision
     }

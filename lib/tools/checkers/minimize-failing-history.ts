@@ -4,7 +4,6 @@
 // dropped. Otherwise we drop only what no other response depends on: everything after some instant, and reads and
 // watches. Writes stay, because without them their values would appear to come from nowhere.
 
-import { addToMultimap } from '../../runtime/std/index.js'
 import { describeOperation, describeWatch } from './format-store-operations.js'
 import { checkLeases, describeLeaseOperation, type LeaseHistory, type LeaseOperation } from './lease/check-leases.js'
 import { checkRegisters, groupOperationsByKey } from './register/check-registers.js'
@@ -208,7 +207,7 @@ export function shrinkRegisters(history: RegisterHistory): RegisterHistory {
   const budget = new Budget()
   const stillViolates = (operations: readonly RegisterOperation[]): boolean =>
     budget.take(operations.length) && checkRegisters({ ...history, operations }).violations.length > 0
-  const violating = [...groupOperationsByKey(history.operations).values()].find(stillViolates)
+  const violating = groupOperationsByKey(history.operations).values().find(stillViolates)
   if (violating === undefined) return history
   const isRead = ({ kind }: RegisterOperation): boolean => kind === 'read'
   const hasFailedCas = violating.some(({ outcome }) => outcome === 'differed')
@@ -236,10 +235,6 @@ function groupByValue(operations: readonly RegisterOperation[]): RegisterOperati
   const nameOf = (value: string | null): string => (value === null ? 'nothing' : `=${value}`)
   for (const { kind, value, expected } of operations)
     if (kind === 'cas') parents.set(findRoot(nameOf(value)), findRoot(nameOf(expected)))
-  const groups = new Map<string, RegisterOperation[]>()
-  for (const operation of operations) {
-    const name = findRoot(nameOf(operation.value))
-    addToMultimap(groups, name, operation)
-  }
+  const groups = Map.groupBy(operations, operation => findRoot(nameOf(operation.value)))
   return [...groups.values()]
 }

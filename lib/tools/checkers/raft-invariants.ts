@@ -93,7 +93,7 @@ class LogChecker {
   readonly #lastCommittedByTerm = new Map<number, ObservedEntry>()
 
   constructor(samples: readonly LogSample[]) {
-    this.#samples = [...samples].sort((a, b) => a.atUs - b.atUs)
+    this.#samples = samples.toSorted((a, b) => a.atUs - b.atUs)
   }
 
   check(): Violation[] {

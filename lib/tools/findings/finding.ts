@@ -1,6 +1,6 @@
 // A problem in the user's software that a run has shown.
 
-import { hexOf, sha256 } from '../../runtime/std/index.js'
+import { sha256 } from '../../runtime/std/index.js'
 
 export interface PodChain {
   /** The pod, as `NAMESPACE/NAME`. */
@@ -50,7 +50,7 @@ export const findingId = (...parts: readonly string[]): string =>
     )
     .map(part =>
       part.length > partLengthMax
-        ? `${[...part].slice(0, partLengthMax / 2).join('')}-${hexOf(sha256(part)).slice(0, hashLength)}`
+        ? `${[...part].slice(0, partLengthMax / 2).join('')}-${sha256(part).toHex().slice(0, hashLength)}`
         : part
     )
     .join(':')
@@ -69,12 +69,8 @@ export function mergeFindings(findings: readonly Finding[]): Finding[] {
 }
 
 export function groupByCause(findings: readonly Finding[]): (readonly [Finding, ...Finding[]])[] {
-  const groups = new Map<string, [Finding, ...Finding[]]>()
-  for (const finding of findings) {
-    const key = finding.cause ?? finding.id
-    if (groups.get(key)?.push(finding) === undefined) groups.set(key, [finding])
-  }
-  return [...groups.values()]
+  const groups = Map.groupBy(findings, finding => finding.cause ?? finding.id)
+  return [...groups.values()] as [Finding, ...Finding[]][]
 }
 
 /** Returns one finding for each guarantee that a checker found violated. */

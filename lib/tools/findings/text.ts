@@ -1,14 +1,7 @@
 // Formats findings as text, 80 columns wide. Ids, paths and commands are never wrapped, so they can be pasted.
 // User-supplied text never starts a line.
 
-import {
-  addToMultimap,
-  firstLines,
-  firstNames,
-  formatCount,
-  toPrintableLine,
-  wrapText
-} from '../../runtime/std/index.js'
+import { firstLines, firstNames, formatCount, toPrintableLine, wrapText } from '../../runtime/std/index.js'
 import { type Finding, groupByCause } from './finding.js'
 
 const width = 80
@@ -74,8 +67,7 @@ const hasPatch = ({ patch }: Finding): boolean => patch?.isOffered === true
 
 function ordinaryLines(heading: string, findings: readonly Finding[]): string[] {
   if (findings.length === 0) return []
-  const byKind = new Map<string, Finding[]>()
-  for (const finding of findings) addToMultimap(byKind, finding.id.replace(/:.*/s, ''), finding)
+  const byKind = Map.groupBy(findings, finding => finding.id.replace(/:.*/s, ''))
   const lines = [...byKind].flatMap(([kind, own]) => {
     const objects = own.map(finding => finding.id.slice(kind.length + 1) + (hasPatch(finding) ? '*' : ''))
     return hangingIndent('- ', `${kind}: ${own[0]?.summary} ${firstNames(objects, listedMax)}`)

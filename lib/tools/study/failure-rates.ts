@@ -24,7 +24,7 @@ export function failureRatesOf({ variants, sides }: StudyReport): FailureRates[]
     const line = lineOf(name)
     if (line === undefined) continue
     const check = sides !== undefined || sharedLines.has(line) ? name : line
-    namesByCheck.set(check, (namesByCheck.get(check) ?? new Set<string>()).add(name))
+    namesByCheck.getOrInsertComputed(check, () => new Set()).add(name)
   }
   const judgedSeeds = variants.map(
     ({ seeds, results }) => new Set(seeds.filter((_, index) => results[index] !== 'error'))

@@ -9,8 +9,7 @@ import type { Study, Variant } from './study.js'
 
 const hashBytes = 12
 
-const hashOf = (value: unknown): string =>
-  Array.from(sha256(JSON.stringify(value)).subarray(0, hashBytes), byte => byte.toString(16).padStart(2, '0')).join('')
+const hashOf = (value: unknown): string => sha256(JSON.stringify(value)).subarray(0, hashBytes).toHex()
 
 export const withChecksum = (report: Omit<StudyReport, 'checksum'>): StudyReport => ({
   ...report,

@@ -43,9 +43,8 @@ export function reportMarks(summaries: readonly RunSummary[]): MarkReport[] {
   const byPath = new Map<string, (SeriesMark & { readonly seed: number })[]>()
   for (const { seed, marks = [] } of summaries)
     for (const mark of marks) {
-      const runs = byPath.get(mark.path) ?? []
+      const runs = byPath.getOrInsert(mark.path, [])
       runs.push({ ...mark, seed })
-      byPath.set(mark.path, runs)
     }
   const reports = [...byPath].map(([path, runs]): MarkReport => {
     const medianOf = (values: readonly number[]): number => exactQuantileOf(values, 0.5) ?? 0

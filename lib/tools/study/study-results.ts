@@ -33,7 +33,7 @@ export class StudyResults {
   }
 
   get runCount(): number {
-    return [...this.#runs.values()].reduce((sum, runs) => sum + runs.length, 0)
+    return this.#runs.values().reduce((sum, runs) => sum + runs.length, 0)
   }
 
   add(variant: Variant, run: RunSummary): void {

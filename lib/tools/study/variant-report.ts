@@ -129,8 +129,7 @@ function failuresOf(runs: readonly RunSummary[], referenceOf: (run: RunSummary) 
   const failures = new Map<string, FailureReport & { readonly seeds: number[] }>()
   for (const run of runs)
     for (const { name, detail } of run.failures) {
-      const failure = failures.get(name) ?? { name, detail, ...referenceOf(run), seeds: [] }
-      failures.set(name, failure)
+      const failure = failures.getOrInsertComputed(name, () => ({ name, detail, ...referenceOf(run), seeds: [] }))
       failure.seeds.push(run.seed)
     }
   return [...failures.values()]

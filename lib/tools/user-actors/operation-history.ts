@@ -1,6 +1,5 @@
 // Collects the reads and writes that a user's clients record, and checks that they are linearizable.
 
-import { addToMultimap } from '../../runtime/std/index.js'
 import { type RegisterOperation, searchRegister } from '../checkers/index.js'
 import type { RunFailure } from './run-checker.js'
 import type { RunEvent } from './run-events.js'
@@ -64,8 +63,7 @@ export class OperationHistory {
   }
 
   check(): { readonly failure: RunFailure | undefined; readonly unknown: string | undefined } {
-    const byKey = new Map<string, Operation[]>()
-    for (const operation of this.#operations.values()) addToMultimap(byKey, operation.key, operation)
+    const byKey = Map.groupBy(this.#operations.values(), operation => operation.key)
     let unknown = this.#isTruncated
       ? `only the first ${operationsMax} operations were checked: record fewer`
       : undefined

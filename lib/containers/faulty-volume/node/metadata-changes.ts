@@ -97,10 +97,6 @@ export class MetadataChanges {
 }
 
 function isEmptyDirectory(path: string): boolean {
-  const directory = fs.opendirSync(path, { bufferSize: 1 })
-  try {
-    return directory.readSync() === null
-  } finally {
-    directory.closeSync()
-  }
+  using directory = fs.opendirSync(path, { bufferSize: 1 })
+  return directory.readSync() === null
 }

@@ -184,8 +184,7 @@ function ensureIndexEntry(top: IndexEntry, path: string): IndexEntry {
   let indexEntry = top
   for (const name of path.split('/').filter(part => part !== '')) {
     const entries = entriesOf(indexEntry)
-    indexEntry = entries.get(name) ?? {}
-    entries.set(name, indexEntry)
+    indexEntry = entries.getOrInsert(name, {})
   }
   return indexEntry
 }

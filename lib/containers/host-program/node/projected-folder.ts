@@ -35,24 +35,21 @@ export function writeProjected(
 function replaceEachFile(directory: string, files: VolumeFiles['files'], mountPoints: readonly string[]): void {
   const isVisible = (name: string): boolean =>
     !mountPoints.some(at => (pathBelow(directory, name) + path.sep).startsWith(at + path.sep))
-  const [list, staging] = [path.join(directory, '..files'), fs.mkdtempSync(path.join(directory, '..new-'))]
-  try {
-    writeFiles(staging, { files })
-    const previous: string[] = fs.existsSync(list) ? JSON.parse(fs.readFileSync(list, 'utf8')) : []
-    for (const name of previous.filter(isVisible))
-      if (!Object.hasOwn(files, name)) fs.rmSync(pathBelow(directory, name), { force: true })
-    fs.writeFileSync(list, JSON.stringify(Object.keys(files)))
-    for (const name of Object.keys(files).filter(isVisible)) {
-      fs.mkdirSync(path.dirname(pathBelow(directory, name)), { recursive: true })
-      try {
-        replaceFile(pathBelow(staging, name), pathBelow(directory, name))
-      } catch {
-        // The program keeps the file open.
-        fs.writeFileSync(pathBelow(directory, name), fs.readFileSync(pathBelow(staging, name)))
-      }
+  const list = path.join(directory, '..files')
+  using staging = fs.mkdtempDisposableSync(path.join(directory, '..new-'))
+  writeFiles(staging.path, { files })
+  const previous: string[] = fs.existsSync(list) ? JSON.parse(fs.readFileSync(list, 'utf8')) : []
+  for (const name of previous.filter(isVisible))
+    if (!Object.hasOwn(files, name)) fs.rmSync(pathBelow(directory, name), { force: true })
+  fs.writeFileSync(list, JSON.stringify(Object.keys(files)))
+  for (const name of Object.keys(files).filter(isVisible)) {
+    fs.mkdirSync(path.dirname(pathBelow(directory, name)), { recursive: true })
+    try {
+      replaceFile(pathBelow(staging.path, name), pathBelow(directory, name))
+    } catch {
+      // The program keeps the file open.
+      fs.writeFileSync(pathBelow(directory, name), fs.readFileSync(pathBelow(staging.path, name)))
     }
-  } finally {
-    fs.rmSync(staging, { recursive: true, force: true })
   }
 }
 

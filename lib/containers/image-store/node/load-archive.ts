@@ -161,8 +161,7 @@ class Archive {
           entry.annotations?.['org.opencontainers.image.ref.name'] ??
           ''
       )
-      if (entry.annotations?.['io.containerd.manifest.subject'] === undefined)
-        byName.set(name, [...(byName.get(name) ?? []), entry])
+      if (entry.annotations?.['io.containerd.manifest.subject'] === undefined) byName.getOrInsert(name, []).push(entry)
     }
     const pathOf = (digest: string): string => `blobs/${digest.replace(':', '/')}`
     const manifest = async (digest: string): Promise<Buffer> => this.#bytes(pathOf(digest))

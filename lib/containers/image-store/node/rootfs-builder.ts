@@ -9,6 +9,7 @@
 import { execFile } from 'node:child_process'
 import * as fs from 'node:fs'
 import { promisify } from 'node:util'
+import { openFile } from '../../../runtime/platform/index.js'
 import type { ImageLimits } from '../index.js'
 import { quoteName, type TarEntry } from './tar.js'
 
@@ -208,7 +209,7 @@ export class RootfsBuilder {
   }
 
   #warn(note: string, path: string): void {
-    if (!this.#warnings.has(note)) this.#warnings.set(note, path)
+    this.#warnings.getOrInsert(note, path)
   }
 
   #countFile(): void {
@@ -244,13 +245,9 @@ export async function writeEntry(
   file: fs.PathLike,
   onChunk?: (bytes: Uint8Array) => void
 ): Promise<void> {
-  const descriptor = fs.openSync(file, 'wx', 0o600)
-  try {
-    for await (const bytes of entry.content) {
-      fs.writeFileSync(descriptor, bytes)
-      onChunk?.(bytes)
-    }
-  } finally {
-    fs.closeSync(descriptor)
+  using opened = openFile(file, 'wx', 0o600)
+  for await (const bytes of entry.content) {
+    fs.writeFileSync(opened.fd, bytes)
+    onChunk?.(bytes)
   }
 }

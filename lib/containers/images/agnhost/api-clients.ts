@@ -1,7 +1,7 @@
 // The agnhost subcommands that call the API, using the credentials in /var/run/secrets/kubernetes.io/serviceaccount.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { decodeBase64Url, encodeBase64, formatPem, sha256 } from '../../../runtime/std/index.js'
+import { decodeBase64Url, formatPem, sha256 } from '../../../runtime/std/index.js'
 import { GoFlags } from '../go-flags.js'
 import type { ProgramContext, ProgramHandlers } from '../stand-in-program-interface.js'
 import { exitOnTermination } from '../web/http-server.js'
@@ -17,7 +17,7 @@ function* readToken(process: ProgramContext, file: string): Flow<string | undefi
   return entry?.kind === 'file' ? decoder.decode(entry.bytes) : undefined
 }
 
-const digest = (token: string): string => encodeBase64(sha256(`salt|Bearer ${token}`))
+const digest = (token: string): string => sha256(`salt|Bearer ${token}`).toBase64()
 
 /** Returns the response body, or undefined unless the status is 200. */
 function* getFromApi(process: ProgramContext, path: string, token: string | undefined): Flow<string | undefined> {

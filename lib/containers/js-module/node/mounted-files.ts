@@ -51,7 +51,7 @@ export class ModuleFiles {
   /** Creates the private directory inside `folder`, and throws if that is not writable. */
   constructor(mounts: readonly Mount[], volumes: readonly VolumeFiles[], folder: string) {
     // Sort the longest path first, so that the innermost mount wins.
-    this.#mounts = [...mounts].sort((a, b) => b.path.length - a.path.length)
+    this.#mounts = mounts.toSorted((a, b) => b.path.length - a.path.length)
     if (mounts.length === 0) return
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 })
     this.#root = fs.mkdtempSync(path.resolve(folder, 'mounts-'))

@@ -56,38 +56,34 @@ export class Repository {
    * far.
    */
   async download({ digest, size }: Descriptor, file: string, onProgress: (bytes: number) => void): Promise<void> {
-    const handle = await open(file, 'wx', 0o600)
+    await using handle = await open(file, 'wx', 0o600)
     let [hash, done, furthest] = [hashFor(digest), 0, 0]
-    try {
-      for (let tries = 1, resumes = 0; done < size; tries++, resumes++) {
-        const response = await this.#get(
-          `blobs/${digest}`,
-          done > 0 ? { range: `bytes=${done}-` } : {},
-          `content ${digest}`
-        )
-        if (response.status === 200) [hash, done] = [hashFor(digest), 0]
-        let failure: unknown = new Error(`short read of ${digest}: expected ${size} bytes: unexpected EOF`)
-        try {
-          for await (const chunk of response.body) {
-            if (done + chunk.length > size)
-              throw new Error(`unexpected commit size of ${digest}: expected ${size}: failed precondition`)
-            for (let at = 0; at < chunk.length;)
-              at += (await handle.write(chunk, at, chunk.length - at, done + at)).bytesWritten
-            hash.add(chunk)
-            done += chunk.length
-            onProgress(done)
-          }
-        } catch (error) {
-          if (!(error instanceof NetworkError)) throw error
-          failure = error
+    for (let tries = 1, resumes = 0; done < size; tries++, resumes++) {
+      const response = await this.#get(
+        `blobs/${digest}`,
+        done > 0 ? { range: `bytes=${done}-` } : {},
+        `content ${digest}`
+      )
+      if (response.status === 200) [hash, done] = [hashFor(digest), 0]
+      let failure: unknown = new Error(`short read of ${digest}: expected ${size} bytes: unexpected EOF`)
+      try {
+        for await (const chunk of response.body) {
+          if (done + chunk.length > size)
+            throw new Error(`unexpected commit size of ${digest}: expected ${size}: failed precondition`)
+          for (let at = 0; at < chunk.length;)
+            at += (await handle.write(chunk, at, chunk.length - at, done + at)).bytesWritten
+          hash.add(chunk)
+          done += chunk.length
+          onProgress(done)
         }
-        if (done === size) break
-        if (done > furthest) [furthest, tries] = [done, 1]
-        if (tries === triesMax || resumes === resumesMax) throw failure
-        await this.#session.backOff(tries)
+      } catch (error) {
+        if (!(error instanceof NetworkError)) throw error
+        failure = error
       }
-    } finally {
-      await handle.close()
+      if (done === size) break
+      if (done > furthest) [furthest, tries] = [done, 1]
+      if (tries === triesMax || resumes === resumesMax) throw failure
+      await this.#session.backOff(tries)
     }
     checkDigest(hash.digest(), digest)
   }

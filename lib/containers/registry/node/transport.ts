@@ -133,14 +133,12 @@ export class RegistryTransport {
   }
 
   #agentFor(url: URL, proxy: URL | undefined, isInsecure: boolean): Agent {
-    const agent =
-      this.#agents.get(url.origin) ??
+    return this.#agents.getOrInsertComputed(url.origin, () =>
       Object.assign(new Agent({ keepAlive: true }), {
         createConnection: (_: unknown, callback: (error: unknown, socket?: Duplex) => void): void =>
           void this.#connect(url, proxy, isInsecure).then(socket => callback(null, socket), callback)
       })
-    this.#agents.set(url.origin, agent)
-    return agent
+    )
   }
 
   async #connect(url: URL, proxy: URL | undefined, isInsecure: boolean): Promise<Duplex> {

@@ -67,8 +67,7 @@ export class Freezer {
    */
   async #stop(name: string, mainPid: number): Promise<void> {
     const proc = this.#node.toHostPath('/proc')
-    const stopped = this.#stopped.get(name) ?? new Set()
-    this.#stopped.set(name, stopped)
+    const stopped = this.#stopped.getOrInsertComputed(name, () => new Set())
     for (let tries = 0; this.#stopped.get(name) === stopped; tries++) {
       const running = [...stopped].filter(pid => !isStopped(proc, pid))
       running.push(...processesOfContainer(proc, mainPid).filter(pid => !stopped.has(pid)))

@@ -7,6 +7,7 @@
 import * as fs from 'node:fs'
 import { posix } from 'node:path'
 import type { ContainerConfig } from '../../../kubernetes/kubelet/index.js'
+import { openFile } from '../../../runtime/platform/index.js'
 import { isReservedPath, type OciMount } from '../index.js'
 import { resolveInImage, statInImage } from './image-files.js'
 import { type NodeNamespaces, shellQuote } from './node-namespaces.js'
@@ -102,13 +103,10 @@ export class Bundle {
 
   /** Returns the last bytes of the termination log. Upstream's kubelet also reads the end of the file. */
   terminationMessage(): Uint8Array {
-    const fd = fs.openSync(this.#node.toHostPath(`${this.#disk}/termination-log`), 'r')
-    try {
-      const bytes = new Uint8Array(terminationMessageBytesMax)
-      return bytes.slice(0, fs.readSync(fd, bytes, 0, bytes.length, Math.max(0, fs.fstatSync(fd).size - bytes.length)))
-    } finally {
-      fs.closeSync(fd)
-    }
+    using log = openFile(this.#node.toHostPath(`${this.#disk}/termination-log`), 'r')
+    const bytes = new Uint8Array(terminationMessageBytesMax)
+    const start = Math.max(0, fs.fstatSync(log.fd).size - bytes.length)
+    return bytes.slice(0, fs.readSync(log.fd, bytes, 0, bytes.length, start))
   }
 
   /** Kills every process whose root filesystem is this bundle's overlay. */

@@ -13,14 +13,13 @@ export class ContainerTask {
   /** A stream of `ProcessOutput` objects. */
   // The stream's reader handles the error.
   readonly output = new PassThrough({ objectMode: true, highWaterMark: bufferedItems }).on('error', () => undefined)
+  readonly #firstSize = Promise.withResolvers<TerminalSize>()
   /** Resolves when the terminal size is first set. */
-  readonly initialSize: Promise<TerminalSize>
+  readonly initialSize = this.#firstSize.promise
   readonly #process: Promise<RuncProcess | undefined>
-  #setSize!: (size: TerminalSize) => void
 
   /** `start` resolves with undefined, or rejects, if the process does not run. */
   constructor(start: (task: ContainerTask) => Promise<RuncProcess | undefined>) {
-    this.initialSize = new Promise(resolve => (this.#setSize = resolve))
     this.#process = start(this).catch(error => void this.output.destroy(error))
   }
 
@@ -31,7 +30,7 @@ export class ContainerTask {
   }
 
   resize(size: TerminalSize): Promise<void> {
-    this.#setSize(size)
+    this.#firstSize.resolve(size)
     return this.withProcess(process => process.resize(size))
   }
 }

@@ -325,8 +325,11 @@ export class NodeVolumes {
   }
 
   #serializeForPod<T>(uid: string, operation: (pod: PodState) => Promise<T>): Promise<T> {
-    const pod = this.#pods.get(uid) ?? { lastOperation: Promise.resolve(), written: new Map(), prepared: new Set() }
-    this.#pods.set(uid, pod)
+    const pod = this.#pods.getOrInsertComputed(uid, () => ({
+      lastOperation: Promise.resolve(),
+      written: new Map(),
+      prepared: new Set()
+    }))
     const done = pod.lastOperation.then(() => operation(pod))
     pod.lastOperation = done.catch(() => undefined)
     return done

@@ -86,16 +86,13 @@ export function makeMountPoint(volumeRoot: string, at: string, isDirectory: bool
  * Data that a container appends during the read is ignored.
  */
 export async function readRegularFile(volumeRoot: string, at: string, bytesMax: number): Promise<Uint8Array | null> {
-  const { handle } = requireResolved(resolveBeneath(volumeRoot, at, { isRoot: true }))
-  try {
-    const { size } = handle.stats
-    if (!handle.stats.isFile() || size > bytesMax) return null
-    const file = await fs.promises.open(handle.path, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK)
-    const { buffer, bytesRead } = await file.read(new Uint8Array(size), 0, size, 0).finally(() => file.close())
-    return buffer.subarray(0, bytesRead)
-  } finally {
-    handle.close()
-  }
+  using handle = requireResolved(resolveBeneath(volumeRoot, at, { isRoot: true })).handle
+  const { size } = handle.stats
+  if (!handle.stats.isFile() || size > bytesMax) return null
+  await using file = await fs.promises.open(handle.path, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK)
+  const { buffer, bytesRead } = await file.read(new Uint8Array(size), 0, size, 0)
+
+  return buffer.subarray(0, bytesRead)
 }
 
 function requireResolved(resolved: ResolvedPath | undefined): ResolvedPath {
@@ -112,11 +109,7 @@ const directoryMaker =
 
 /** Sets the exact mode, regardless of the umask. */
 function setMode(at: Buffer, mode: number): void {
-  const handle = PathHandle.openNoFollow(at)
-  try {
-    // A container may have moved a file of its own there, which must not become setgid.
-    if (handle !== undefined) setAccess(handle, { mode: handle.stats.isDirectory() ? mode : mode & 0o777 })
-  } finally {
-    handle?.close()
-  }
+  using handle = PathHandle.openNoFollow(at)
+  // A container may have moved a file of its own there, which must not become setgid.
+  if (handle !== undefined) setAccess(handle, { mode: handle.stats.isDirectory() ? mode : mode & 0o777 })
 }

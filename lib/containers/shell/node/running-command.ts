@@ -45,12 +45,8 @@ export class ShellCommand {
     this.#console = console
     const outputsClosed: Promise<void>[] = []
     const outputOf = (name: 'stdout' | 'stderr', overrides = {}): Stream => {
-      let close = (): void => undefined
-      outputsClosed.push(
-        new Promise(resolve => {
-          close = resolve
-        })
-      )
+      const { promise: closed, resolve: close } = Promise.withResolvers<void>()
+      outputsClosed.push(closed)
       return new Device({ write: (bytes, signal) => this.#write(name, bytes, signal), close, ...overrides })
     }
     const terminal = input instanceof ShellTerminal ? input : undefined

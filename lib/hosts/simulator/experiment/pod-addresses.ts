@@ -38,10 +38,10 @@ export class PodAddresses {
 
   /** Returns none if the pod does not serve the port. */
   containersFor(pod: Pod, port: number): readonly Container[] {
-    const byPort = this.#needed.get(pod) ?? new Map<number, readonly Container[]>()
-    const containers = byPort.get(port) ?? (this.#isOtherProgram(pod, port) ? [] : containersNeededFor(pod, port))
-    this.#needed.set(pod, byPort.set(port, containers))
-    return containers
+    const byPort = this.#needed.getOrInsertComputed(pod, () => new Map())
+    return byPort.getOrInsertComputed(port, () =>
+      this.#isOtherProgram(pod, port) ? [] : containersNeededFor(pod, port)
+    )
   }
 
   #handlePod(pod: Pod, isDeleted: boolean): void {

@@ -67,10 +67,8 @@ export class PodServers implements SimulatedPeers {
     const isAddress = /[.:]/.test(from)
     const sender = isAddress ? (this.#endAt(from) ?? outside) : linkEndOf(from)
     const { routes } = this.#currentEffects
-    const fromSender = routes.get(sender) ?? new Map<Pod | string, SimulatedRoute>()
-    const route = fromSender.get(receiver) ?? routeBetween(conditions, peerOf(sender), peerOf(receiver))
-    routes.set(sender, fromSender.set(receiver, route))
-    return route
+    const fromSender = routes.getOrInsertComputed(sender, () => new Map())
+    return fromSender.getOrInsertComputed(receiver, () => routeBetween(conditions, peerOf(sender), peerOf(receiver)))
   }
 
   isNode(address: string): boolean {

@@ -120,10 +120,7 @@ class RecordingPlayer {
 const isPlaybackControl = ({ type }: ToWorld): boolean => type === 'setSpeed' || type === 'playUntil'
 
 let pendingMessages: ToWorld[] = [] // The messages that arrived before the simulator was loaded.
-let requestSimulator = (): void => {}
-const simulatorRequested = new Promise<void>(resolve => {
-  requestSimulator = resolve
-})
+const { promise: simulatorRequested, resolve: requestSimulator } = Promise.withResolvers<void>()
 
 workerScope.onmessage = ({ data }) => {
   if (data.type === 'play') start(data.piece).catch(reportFailure)

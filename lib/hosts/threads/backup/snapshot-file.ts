@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'
 import { defaultVersion, versionKey } from '../../../kubernetes/feature-gates/index.js'
+import { openFile } from '../../../runtime/platform/index.js'
 import { isSnapshotError, readSnapshotChunks, type SnapshotContent } from '../../../store/member/index.js'
 
 export const backupChunkBytes = 1 << 20
@@ -32,24 +33,20 @@ export function summarizeSnapshot({ header, mvcc }: SnapshotContent) {
  * and not yielded.
  */
 export function* readFileChunks(file: string): Generator<Uint8Array> {
-  const descriptor = fs.openSync(file, 'r')
-  try {
-    const size = fs.fstatSync(descriptor).size
-    const end = size % paddedTo === sha256Bytes ? size - sha256Bytes : size
-    const hash = createHash('sha256')
-    for (let offset = 0; offset < end;) {
-      const bytes = new Uint8Array(Math.min(backupChunkBytes, end - offset))
-      const read = fs.readSync(descriptor, bytes, 0, bytes.length, offset)
-      if (read === 0) throw new Error(`${file} became shorter while it was read`)
-      offset += read
-      hash.update(bytes.subarray(0, read))
-      yield bytes.subarray(0, read)
-    }
-    if (end === size) return
-    const expected = Buffer.alloc(sha256Bytes)
-    fs.readSync(descriptor, expected, 0, sha256Bytes, end)
-    if (!hash.digest().equals(expected)) throw new Error(`${file} is damaged: its SHA-256 checksum does not match`)
-  } finally {
-    fs.closeSync(descriptor)
+  using opened = openFile(file, 'r')
+  const size = fs.fstatSync(opened.fd).size
+  const end = size % paddedTo === sha256Bytes ? size - sha256Bytes : size
+  const hash = createHash('sha256')
+  for (let offset = 0; offset < end;) {
+    const bytes = new Uint8Array(Math.min(backupChunkBytes, end - offset))
+    const read = fs.readSync(opened.fd, bytes, 0, bytes.length, offset)
+    if (read === 0) throw new Error(`${file} became shorter while it was read`)
+    offset += read
+    hash.update(bytes.subarray(0, read))
+    yield bytes.subarray(0, read)
   }
+  if (end === size) return
+  const expected = Buffer.alloc(sha256Bytes)
+  fs.readSync(opened.fd, expected, 0, sha256Bytes, end)
+  if (!hash.digest().equals(expected)) throw new Error(`${file} is damaged: its SHA-256 checksum does not match`)
 }

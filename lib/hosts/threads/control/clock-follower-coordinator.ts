@@ -295,7 +295,7 @@ export class ClockFollowers {
   #handleRequest({ user, groups, resource, changed }: RecordedRequest): void {
     if (resource === 'leases' || resource === 'events' || (resource === 'nodes' && user.startsWith('system:node:')))
       return
-    const isFromFollower = [...this.#programs.values()].some(({ program }) => groups.includes(program.group))
+    const isFromFollower = this.#programs.values().some(({ program }) => groups.includes(program.group))
     if (!changed && !isFromFollower) return
     if (changed) this.#retriesSinceMs = undefined
     this.#requests++
@@ -303,7 +303,7 @@ export class ClockFollowers {
   }
 
   #follows(user: string): boolean {
-    return [...this.#followers].some(({ program }) => program.user === user)
+    return this.#followers.values().some(({ program }) => program.user === user)
   }
 
   get #unpaused(): ClockFollower[] {

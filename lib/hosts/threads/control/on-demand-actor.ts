@@ -19,9 +19,9 @@ export async function keepActorRunning(
 ): Promise<void> {
   const [{ runtime }, address] = [cluster, `root/${actor}`]
   const stop = (): void => void (cluster.isStopping || runtime.call(supervisor, actorStartMs, 'drop', { address }))
-  const timers = idleTimers.get(runtime) ?? new Map<string, NodeJS.Timeout>()
+  const timers = idleTimers.getOrInsertComputed(runtime, () => new Map())
   clearTimeout(timers.get(actor))
-  idleTimers.set(runtime, timers.set(actor, setTimeout(stop, idleMs).unref()))
+  timers.set(actor, setTimeout(stop, idleMs).unref())
   if (runtime.where.of(address) === undefined)
     await runtime.call(supervisor, actorStartMs, 'add', { address, actor, args, thread: address })
 }

@@ -61,8 +61,8 @@ export async function updateComponentArgs(cluster: ChangeableCluster): Promise<v
   cluster.topology = cluster.updateTopology(cluster.nodeChanges)
   for (const { name, children } of cluster.topology.machines) {
     // Update a kubelet after its container runtime, which must know an image by the time the kubelet asks to start it.
-    for (const child of [...children]
-      .reverse()
+    for (const child of children
+      .toReversed()
       .filter(({ address, args }) => !isDeepStrictEqual(args, before.get(address))))
       await cluster.runtime.call(`root/${name}` as Ref<SupervisorProtocol>, callTimeoutMs, 'revise', child)
   }

@@ -128,7 +128,7 @@ function actorsOf({ runtime, topology, loadedFaults }: StatusSource, threads: re
   ): void => {
     const counters = { restarts: runtime.where.restartsOf(address), mailbox: 0, turns: 0, busyMs: 0 }
     const role = runtime.facts.lastRoleOf(address) === 'learner' ? { role: 'learner' } : {}
-    if (!lines.has(address)) lines.set(address, { address, actor, thread, state, ...counters, ...role, ...facts })
+    lines.getOrInsertComputed(address, () => ({ address, actor, thread, state, ...counters, ...role, ...facts }))
   }
   const parts = loadedFaults?.host.components
   const stateOf = (address: string) =>

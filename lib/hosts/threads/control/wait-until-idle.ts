@@ -85,8 +85,7 @@ export interface SettlingCluster extends ClusterInfo {
 const settlers = new WeakMap<SettlingCluster, Settler>()
 
 export function settle(cluster: SettlingCluster, params: SettleParams): Promise<SettleReply> {
-  const settler = settlers.get(cluster) ?? new Settler(cluster)
-  settlers.set(cluster, settler)
+  const settler = settlers.getOrInsertComputed(cluster, () => new Settler(cluster))
   return settler.settle(params)
 }
 

@@ -64,13 +64,11 @@ export async function firstWriteAfter(
   const { host, injector } = await cluster.faults()
   const logged = cluster.actions.latest(id)
   if (logged === undefined) return null
-  let probe = probes.get(logged)
-  if (probe === undefined) {
+  const probe = probes.getOrInsertComputed(logged, () => {
     const rules = (): readonly ApiRule[] => injector.conditions.api
     const isAffected = affectsWritePath(logged.record, host.components.targets.parts(), rules())
-    probe = new WriteProbe(cluster, id, rules, { action: logged.action, isAffected })
-    probes.set(logged, probe)
-  }
+    return new WriteProbe(cluster, id, rules, { action: logged.action, isAffected })
+  })
   if (probe.result.isAffected || !ifConcerned) probe.keepTrying()
   return probe.result
 }

@@ -214,10 +214,9 @@ function describeActors(cluster: ClusterActors): ThreadsHostOptions {
       return cluster.topology.machines.map(({ name }) => name)
     },
     get components() {
-      const components =
-        componentsCache.get(cluster.topology) ?? cluster.topology.machines.flatMap(({ children }) => children)
-      componentsCache.set(cluster.topology, components)
-      return components
+      return componentsCache.getOrInsertComputed(cluster.topology, () =>
+        cluster.topology.machines.flatMap(({ children }) => children)
+      )
     },
     supervisorOf: machine => `root/${machine}`,
     // Errors are ignored. This only fails while the cluster is stopping, or on a host where link faults cannot be

@@ -34,16 +34,12 @@ const ignoredErrorCodes = ['ENOENT', 'EACCES', 'EPERM', 'EINVAL', 'EROFS']
  * Returns true if there were any.
  */
 export function makeDirectoriesRemovable(dataDir: string): boolean {
-  const top = PathHandle.openTrusted(dataDir)
-  try {
-    const records = collectRecords(top, depthMax)
-    if (records.length === 0) return false
-    fs.appendFileSync(path.join(dataDir, recordsFile), `\n${JSON.stringify(records)}`, { mode: 0o600, flush: true })
-    applyOwnership(top, records, ({ mode }) => ({ uid: 0, mode: mode | ownerRwx }))
-    return true
-  } finally {
-    top.close()
-  }
+  using top = PathHandle.openTrusted(dataDir)
+  const records = collectRecords(top, depthMax)
+  if (records.length === 0) return false
+  fs.appendFileSync(path.join(dataDir, recordsFile), `\n${JSON.stringify(records)}`, { mode: 0o600, flush: true })
+  applyOwnership(top, records, ({ mode }) => ({ uid: 0, mode: mode | ownerRwx }))
+  return true
 }
 
 /**
@@ -109,10 +105,6 @@ function applyOwnership(
 
 const withDirectory = (parent: PathHandle, name: string, use: (directory: PathHandle) => void): void =>
   void ignoreErrors(ignoredErrorCodes, () => {
-    const handle = PathHandle.openNoFollow(parent.pathOf(Buffer.from(name, 'latin1')))
-    try {
-      if (handle?.stats.isDirectory() === true) use(handle)
-    } finally {
-      handle?.close()
-    }
+    using handle = PathHandle.openNoFollow(parent.pathOf(Buffer.from(name, 'latin1')))
+    if (handle?.stats.isDirectory() === true) use(handle)
   })

@@ -9,6 +9,7 @@ import * as net from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SocketSource } from '../../../io/namespace/node/index.js'
 import { joinSockets, loopback, resetSocket } from '../../../io/network/index.js'
+import { openFile } from '../../../runtime/platform/index.js'
 
 const connectionsMax = 4096 // This limit applies to each port.
 const pollMs = 50
@@ -67,17 +68,13 @@ const connectionRow = /:\w{4} (?!0A)\w\w /
 
 /** The kernel lists listeners first, so reading stops at the first connection. */
 function listeningPorts(file: string): number[] {
-  const descriptor = fs.openSync(file, 'r')
-  try {
-    const chunk = Buffer.alloc(chunkBytes)
-    let text = ''
-    for (;;) {
-      const more = chunk.toString('latin1', 0, fs.readSync(descriptor, chunk))
-      text += more
-      if (more === '' || connectionRow.test(more)) break
-    }
-    return [...text.matchAll(listenerRow)].map(([, port = '']) => Number.parseInt(port, 16))
-  } finally {
-    fs.closeSync(descriptor)
+  using table = openFile(file, 'r')
+  const chunk = Buffer.alloc(chunkBytes)
+  let text = ''
+  for (;;) {
+    const more = chunk.toString('latin1', 0, fs.readSync(table.fd, chunk))
+    text += more
+    if (more === '' || connectionRow.test(more)) break
   }
+  return [...text.matchAll(listenerRow)].map(([, port = '']) => Number.parseInt(port, 16))
 }

@@ -137,12 +137,12 @@ export class GrpcListener {
   #clientOf(stream: ServerHttp2Stream): string | null {
     const { session } = stream
     if (session === undefined || this.#options.tls?.clientCaPem === undefined) return null
-    const cached = this.#clients.get(session)
-    if (cached !== undefined) return cached
-    const subject = (session.socket as TLSSocket).getPeerCertificate().subject as { CN?: string | string[] } | undefined
-    const client = [subject?.CN ?? []].flat()[0] ?? null
-    this.#clients.set(session, client)
-    return client
+    return this.#clients.getOrInsertComputed(session, () => {
+      const subject = (session.socket as TLSSocket).getPeerCertificate().subject as
+        | { CN?: string | string[] }
+        | undefined
+      return [subject?.CN ?? []].flat()[0] ?? null
+    })
   }
 }
 

@@ -233,8 +233,10 @@ export class HttpListener {
     return {
       // Only the TCP socket underneath TLS can send a reset.
       reset: () =>
-        [...this.#sockets].find(tcpSocket => clientKeyOf(tcpSocket) === clientKeyOf(socket))?.resetAndDestroy() !==
-        undefined,
+        this.#sockets
+          .values()
+          .find(tcpSocket => clientKeyOf(tcpSocket) === clientKeyOf(socket))
+          ?.resetAndDestroy() !== undefined,
       drop: () => socket.removeAllListeners('data').resume().cork(),
       authenticated: () => this.#limiter?.authenticated(socket),
       complete: (exchange, body, bodyError) => {
@@ -255,25 +257,26 @@ export class HttpListener {
   }
 
   #peer(socket: Socket): Peer {
-    const cached = this.#peers.get(socket)
-    if (cached !== undefined) return cached
-    const { tls } = this.#options
-    const requestsCertificate = tls?.clientCaPem !== undefined
-    const peer: Peer = {
-      ...(requestsCertificate
-        ? identifyPeer(socket as TLSSocket, tls)
-        : { client: null, proxy: undefined, expiresMs: undefined }),
-      podUris: tls?.podCaPem === undefined ? undefined : urisOf(verifyPeerChain(socket as TLSSocket, tls.podCaPem)),
-      refusedCertificate: requestsCertificate && isCertificateRejected(socket as TLSSocket),
-      remoteAddress: this.#events.nameOf(this.#events.addresses?.remoteAddressOf(socket) ?? socket.remoteAddress ?? ''),
-      remotePort: socket.remotePort ?? 0,
-      localAddress: this.#events.nameOf(this.#events.addresses?.localAddressOf(socket) ?? socket.localAddress ?? ''),
-      localPort: socket.localPort ?? 0,
-      exchanges: 0,
-      events: this.#eventsOf(socket, () => peer)
-    }
-    this.#peers.set(socket, peer)
-    return peer
+    return this.#peers.getOrInsertComputed(socket, () => {
+      const { tls } = this.#options
+      const requestsCertificate = tls?.clientCaPem !== undefined
+      const peer: Peer = {
+        ...(requestsCertificate
+          ? identifyPeer(socket as TLSSocket, tls)
+          : { client: null, proxy: undefined, expiresMs: undefined }),
+        podUris: tls?.podCaPem === undefined ? undefined : urisOf(verifyPeerChain(socket as TLSSocket, tls.podCaPem)),
+        refusedCertificate: requestsCertificate && isCertificateRejected(socket as TLSSocket),
+        remoteAddress: this.#events.nameOf(
+          this.#events.addresses?.remoteAddressOf(socket) ?? socket.remoteAddress ?? ''
+        ),
+        remotePort: socket.remotePort ?? 0,
+        localAddress: this.#events.nameOf(this.#events.addresses?.localAddressOf(socket) ?? socket.localAddress ?? ''),
+        localPort: socket.localPort ?? 0,
+        exchanges: 0,
+        events: this.#eventsOf(socket, () => peer)
+      }
+      return peer
+    })
   }
 
   #abortSlowRequests(): void {

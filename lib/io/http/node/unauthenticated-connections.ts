@@ -154,4 +154,4 @@ function add(sums: Map<string, number>, address: string, delta: number): number 
 }
 
 const addressWithLargestSum = (sums: ReadonlyMap<string, number>): string =>
-  [...sums].reduce((largest, entry) => (entry[1] > largest[1] ? entry : largest))[0]
+  sums.entries().reduce((largest, entry) => (entry[1] > largest[1] ? entry : largest))[0]

@@ -36,8 +36,7 @@ export function readResource(name: string, root = findResourcesDirectory()): Uin
   if (existsSync(file)) return readFileSync(file)
   if (existsSync(`${file}.gz`)) return gunzipSync(readFileSync(`${file}.gz`))
   if (!name.endsWith('.gz')) return unpack(readFileSync(join(root, `${name.replace(/^[\d.]+\//, '')}.pack`)), name)
-  const bytes = gzipCache.get(name) ?? gzipSync(readResource(name.slice(0, -3), root), { level: 2 })
-  gzipCache.set(name, bytes)
+  const bytes = gzipCache.getOrInsertComputed(name, () => gzipSync(readResource(name.slice(0, -3), root), { level: 2 }))
   return new Uint8Array(bytes)
 }
 

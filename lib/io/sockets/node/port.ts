@@ -209,9 +209,7 @@ class Sockets {
   }
 
   isHeldByFault(requestId: number): boolean {
-    return [...this.#operations.values()].some(
-      ({ deferredReply, isDoomed }) => isDoomed && deferredReply.id === requestId
-    )
+    return this.#operations.values().some(({ deferredReply, isDoomed }) => isDoomed && deferredReply.id === requestId)
   }
 
   finishOperation(ctx: Context<SocketsEvents>, id: number, outcome: unknown): void {

@@ -125,8 +125,7 @@ export class AdmissionChain {
 
   #findAndCache(resource: Resource, subresource: string, operation: Operation, name: string): PluginsByPhase {
     const found = this.#find(resource, subresource, operation)
-    const byOperation = this.#cache.get(resource) ?? new Map<string, PluginsByPhase>()
-    this.#cache.set(resource, byOperation.set(name, found))
+    this.#cache.getOrInsertComputed(resource, () => new Map()).set(name, found)
     return found
   }
 

@@ -140,12 +140,11 @@ export class RemoteApiServices {
     if (this.#catalogue.get(apiServiceKind.group, apiServiceKind.version, apiServiceKind.plural) === undefined) return
     const cacher = this.#cache.cacherOf(apiServiceKind)
     cacher.visit(cacher.prefix, '', entry => {
-      const apiService = this.#decoded.get(entry) ?? (entry.object() as ApiService & ApiObject)
-      this.#decoded.set(entry, apiService)
+      const apiService = this.#decoded.getOrInsertComputed(entry, () => entry.object() as ApiService & ApiObject)
       this.#add(apiService)
       return undefined
     })
-    const names = new Set([...this.#all.values()].map(({ name }) => name))
+    const names = new Set(this.#all.values().map(({ name }) => name))
     for (const name of this.#discovery.keys()) if (!names.has(name)) this.#discovery.delete(name)
     for (const name of this.#hasPassed.keys()) if (!names.has(name)) this.#hasPassed.delete(name)
   }

@@ -64,14 +64,12 @@ const usersByCertificate = new WeakMap<object, User>()
 
 /** As upstream, the common name is the user and the organizations are its groups. */
 function userOfClient(client: NonNullable<HttpRequest['client']>): User {
-  const cached = usersByCertificate.get(client)
-  if (cached !== undefined) return cached
-  const { commonName, organizations, digest } = client
-  const extra =
-    digest === undefined ? {} : { extra: { 'authentication.kubernetes.io/credential-id': [`X509SHA256=${digest}`] } }
-  const user: User = { name: commonName, groups: [...organizations, authenticatedGroup], ...extra }
-  usersByCertificate.set(client, user)
-  return user
+  return usersByCertificate.getOrInsertComputed(client, () => {
+    const { commonName, organizations, digest } = client
+    const extra =
+      digest === undefined ? {} : { extra: { 'authentication.kubernetes.io/credential-id': [`X509SHA256=${digest}`] } }
+    return { name: commonName, groups: [...organizations, authenticatedGroup], ...extra }
+  })
 }
 
 const allowsAnonymous = ({ isAllowed, paths }: AnonymousAuthSettings, url: string): boolean =>

@@ -33,7 +33,7 @@ export function* repairAddresses(context: BootstrapContext, send: LoopbackClient
     }
   }
   yield* recreateDefaultRange(context, send)
-  if (![...cache.allocatedKeys].some(key => legacyPrefixes.some(prefix => key.startsWith(prefix)))) return
+  if (!cache.allocatedKeys.values().some(key => legacyPrefixes.some(prefix => key.startsWith(prefix)))) return
   const deletions = legacyPrefixes.map(key => ({ type: 'delete', key, end: prefixEnd(key) }) as const)
   yield* store.txn({ compares: [], success: deletions, failure: [] }, ctx.nowMs + freshTimeoutMs, true)
 }

@@ -3,7 +3,7 @@
 // The documents are generated on request and are not cached. Only a hash of each kind's definition is cached. Clients
 // use the hashes to identify a document.
 
-import { crc32c, hexOf, sha256 } from '../../../runtime/std/index.js'
+import { crc32c, sha256 } from '../../../runtime/std/index.js'
 import type { Kind } from '../../kinds/index.js'
 import { documentOf } from '../../openapi/index.js'
 import type { Catalogue, Resource } from '../resources/catalogue.js'
@@ -30,7 +30,7 @@ export function crdOpenApiDocumentsOf(catalogue: Catalogue): ReadonlyMap<string,
   for (const resource of catalogue.all) {
     if (resource.kind.schema === undefined) continue
     const name = documentOf(resource.kind)
-    resourcesByDocument.set(name, [...(resourcesByDocument.get(name) ?? []), resource])
+    resourcesByDocument.getOrInsert(name, []).push(resource)
   }
   const documents = new Map(
     [...resourcesByDocument].map(([name, resources]) => [
@@ -43,15 +43,12 @@ export function crdOpenApiDocumentsOf(catalogue: Catalogue): ReadonlyMap<string,
 }
 
 function hashOfResource(resource: Resource): string {
-  let hash = hashes.get(resource)
-  if (hash === undefined) {
+  return hashes.getOrInsertComputed(resource, () => {
     const { subresources, namespaced, kind, schemaFingerprint = checksum(resource.kind) } = resource.kind
-    hash = documentHash(
+    return documentHash(
       JSON.stringify([resource.groupResource, resource.apiVersion, kind, namespaced, subresources, schemaFingerprint])
     )
-    hashes.set(resource, hash)
-  }
-  return hash
+  })
 }
 
 /** Returns the length and CRC of the kind's schema, which is ten times faster than hashing the schema. */
@@ -60,4 +57,4 @@ function checksum({ schema, openApi }: Kind): string {
   return `${schemaBytes.length} ${crc32c(schemaBytes)}`
 }
 
-export const documentHash = (text: string): string => hexOf(sha256(text)).toUpperCase()
+export const documentHash = (text: string): string => sha256(text).toHex().toUpperCase()

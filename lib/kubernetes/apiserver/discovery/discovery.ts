@@ -3,7 +3,7 @@
 //
 // The documents list only what is actually served, so unimplemented subresources are omitted.
 
-import { encodeBase64, memoizeByObject, sha256 } from '../../../runtime/std/index.js'
+import { memoizeByObject, sha256 } from '../../../runtime/std/index.js'
 import { apiVersionOf, type Kind, type Subresource } from '../../kinds/index.js'
 import type { AggregationContext } from '../aggregation/proxy.js'
 import { type MediaType, parseAccept } from '../request/content-negotiation.js'
@@ -169,7 +169,7 @@ const byName = (a: { readonly name: string }, b: { readonly name: string }): num
 /** Hashes the stored group, version and kind, as upstream does in endpoints/discovery/storageversionhash.go. */
 function storageVersionHash({ group, version, kind }: Kind): string {
   const digest = sha256(`${group}/${version}/${kind}`)
-  return encodeBase64(digest.subarray(0, hashBytes))
+  return digest.subarray(0, hashBytes).toBase64()
 }
 
 const hashBytes = 8

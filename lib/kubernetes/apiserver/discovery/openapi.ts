@@ -128,7 +128,7 @@ const generatedDocumentHash = (
   documentHash(
     [
       prebuilt,
-      ...[...custom.values()].map(({ hash }) => hash),
+      ...custom.values().map(({ hash }) => hash),
       ...remoteApis.map(({ remote, document }) => document ?? remote.name)
     ].join()
   )

@@ -234,14 +234,12 @@ export class QueueSet {
     let best = hand[0] as number
     for (const index of hand)
       if ((this.#queues.get(index)?.waitingWork ?? 0) < (this.#queues.get(best)?.waitingWork ?? 0)) best = index
-    const queue = this.#queues.get(best) ?? {
+    return this.#queues.getOrInsertComputed(best, () => ({
       waiting: new Set(),
       waitingWork: 0,
       seatsInUse: 0,
       virtualStart: this.#virtualTime
-    }
-    this.#queues.set(best, queue)
-    return queue
+    }))
   }
 
   /** Discards the queues. When no request is waiting, their past usage no longer matters. */

@@ -260,12 +260,7 @@ export class FlowControl {
   }
 
   #userKeyOf(user: User): string {
-    let name = this.#userKeys.get(user)
-    if (name === undefined) {
-      name = `${user.name} ${user.groups.join()}`
-      this.#userKeys.set(user, name)
-    }
-    return name
+    return this.#userKeys.getOrInsertComputed(user, () => `${user.name} ${user.groups.join()}`)
   }
 
   // Levels ------------------------------------------------------------------------------------------

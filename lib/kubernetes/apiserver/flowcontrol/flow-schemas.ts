@@ -9,7 +9,7 @@ const serviceAccountPrefix = 'system:serviceaccount:'
 
 /** Returns the schemas in the order in which they are matched. */
 export const sortByPrecedence = (schemas: readonly FlowSchema[]): readonly FlowSchema[] =>
-  [...schemas].sort(
+  schemas.toSorted(
     (a, b) =>
       (a.spec.matchingPrecedence ?? 0) - (b.spec.matchingPrecedence ?? 0) ||
       ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1)

@@ -51,7 +51,7 @@ export class TimeSlices {
 
   /** Registers a deferred reply, which is sent when the request can start. */
   registerWaiter(id: number, flow: string, deferredReply: DeferredReply<void>): void {
-    this.#flows.set(flow, (this.#flows.get(flow) ?? new Map()).set(id, deferredReply))
+    this.#flows.getOrInsertComputed(flow, () => new Map()).set(id, deferredReply)
   }
 
   /** Call this after each batch of messages. */

@@ -143,9 +143,7 @@ export class Metrics {
   recordHealthCheck(type: string, name: string, isHealthy: boolean): void {
     const status = isHealthy ? 'success' : 'error'
     const key = `${type} ${name} ${status}`
-    const existing = this.#checks.get(key)
-    if (existing === undefined) this.#checks.set(key, { labels: { name, status, type }, value: 1 })
-    else existing.value++
+    this.#checks.getOrInsert(key, { labels: { name, status, type }, value: 0 }).value++
   }
 
   healthCheckSamples = (): MetricSample[] => [...this.#checks.values()]
@@ -185,8 +183,10 @@ export class Metrics {
 
   #sliDurationsOf({ dry_run: _, ...labels }: MetricLabels): DurationHistogram {
     const key = Object.values(labels).join('\n')
-    const series = this.#sli.get(key) ?? { labels, durations: new DurationHistogram(sliBoundsSeconds) }
-    this.#sli.set(key, series)
+    const series = this.#sli.getOrInsertComputed(key, () => ({
+      labels,
+      durations: new DurationHistogram(sliBoundsSeconds)
+    }))
     return series.durations
   }
 

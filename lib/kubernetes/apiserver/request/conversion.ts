@@ -67,10 +67,7 @@ export function objectInVersion(resource: Resource, entry: CacheEntry): ApiObjec
 export function cacheConversion(resource: Resource, entry: CacheEntry, object: ApiObject): void {
   if (resource.convert?.webhook === undefined) return
   const metadata = { ...object.metadata, resourceVersion: String(entry.revision) }
-  conversionCache.set(
-    entry,
-    (conversionCache.get(entry) ?? new Map<Resource, ApiObject>()).set(resource, { ...object, metadata })
-  )
+  conversionCache.getOrInsertComputed(entry, () => new Map()).set(resource, { ...object, metadata })
 }
 
 /** Converts and caches the entries that need a webhook call. Throws if the conversion fails. */

@@ -1,7 +1,7 @@
 // Decodes a request body into an object of the kind that the path names. The object is pruned, validated against its
 // schema and defaulted.
 
-import { decodeTextFile, decodeTextStrictly, hexOf } from '../../../runtime/std/index.js'
+import { decodeTextFile, decodeTextStrictly } from '../../../runtime/std/index.js'
 import { apiVersionOf, type Kind } from '../../kinds/index.js'
 import {
   type ApiObject,
@@ -133,7 +133,7 @@ function summarizeBody(body: Uint8Array): string {
   if (body.length === 0) return '<empty>'
   const first = body.subarray(0, summaryBytesMax)
   const isObject = first[0] === 0x7b
-  const text = isObject ? new TextDecoder().decode(first) : hexOf(first)
+  const text = isObject ? new TextDecoder().decode(first) : first.toHex()
   return body.length > summaryBytesMax ? `${text} ...` : text
 }
 

@@ -1,6 +1,5 @@
 // Parses the method and path of a request into its verb and resource, as upstream's RequestInfo does.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
 import { errors } from '../../object/index.js'
 
 export interface Query {
@@ -131,7 +130,7 @@ function parseQuery(text: string): Query {
     const equals = pair.indexOf('=')
     const name = decode(plusToSpace(equals < 0 ? pair : pair.slice(0, equals)))
     const value = equals < 0 ? '' : decode(plusToSpace(pair.slice(equals + 1)))
-    addToMultimap(values, name, value)
+    values.getOrInsert(name, []).push(value)
   }
   return { get: name => values.get(name)?.[0], all: name => values.get(name) ?? noValues }
 }

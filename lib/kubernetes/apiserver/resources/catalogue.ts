@@ -5,7 +5,6 @@
 // Several resources can be views of one storage, such as the Events of core/v1 and events.k8s.io/v1, or the versions of
 // a custom kind. One kind is stored, and the others are converted from it.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
 import { apiVersionOf, type Kind, type KindView } from '../../kinds/index.js'
 import { type GroupKind, type GroupResource, type Schemas, withZeros } from '../../object/index.js'
 
@@ -124,8 +123,8 @@ export class Catalogue {
     const groups = new Map<string, string[]>()
     this.#kindsByApiVersion = new Map()
     for (const { kind } of this.#all) {
-      addToMultimap(groups, kind.group, kind.version)
-      addToMultimap(this.#kindsByApiVersion, `${kind.group}/${kind.version}`, kind)
+      groups.getOrInsert(kind.group, []).push(kind.version)
+      this.#kindsByApiVersion.getOrInsert(`${kind.group}/${kind.version}`, []).push(kind)
     }
     this.#groups = new Map([...groups].map(([group, versions]) => [group, [...new Set(versions)].sort(byPreference)]))
     this.generation++

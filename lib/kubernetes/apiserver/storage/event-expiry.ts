@@ -64,9 +64,7 @@ export class EventExpiry {
   }
 
   #lastTimeMs(entry: CacheEntry): number {
-    const timeMs = this.#lastTimesMs.get(entry) ?? lastTimeMs(entry.object())
-    this.#lastTimesMs.set(entry, timeMs)
-    return timeMs
+    return this.#lastTimesMs.getOrInsertComputed(entry, () => lastTimeMs(entry.object()))
   }
 
   *#trim(events: Cacher): Flow<void> {

@@ -73,9 +73,7 @@ export class KeyedQueue {
   }
 
   #queueOf(name: string): WaitQueue {
-    const queue = this.#queues.get(name) ?? { waiters: [], revision: 0 }
-    this.#queues.set(name, queue)
-    return queue
+    return this.#queues.getOrInsert(name, { waiters: [], revision: 0 })
   }
 
   #wakeFirst({ waiters: [first] }: WaitQueue): void {

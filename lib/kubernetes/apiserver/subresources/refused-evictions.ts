@@ -16,8 +16,7 @@ const recordedAtMs = new WeakMap<ServerContext, Map<string | undefined, number>>
 /** `budgets` are those that select the pod. */
 export function recordRefusedEviction(ctx: ServerContext, pod: Pod, budgets: readonly PodDisruptionBudget[]): void {
   if (!ctx.keepsHistory) return
-  const recent = recordedAtMs.get(ctx) ?? new Map<string | undefined, number>()
-  recordedAtMs.set(ctx, recent)
+  const recent = recordedAtMs.getOrInsertComputed(ctx, () => new Map())
   for (const [uid, atMs] of recent) {
     if (Math.abs(ctx.clusterMs - atMs) < intervalMs) break
     recent.delete(uid)

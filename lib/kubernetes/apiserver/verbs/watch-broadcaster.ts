@@ -4,7 +4,7 @@
 // If work has a price, a group's watchers get their events in turn, as the cores get to them.
 
 import { reject, type Sink } from '../../../runtime/actor/index.js'
-import { addToMultimap, concatBytes } from '../../../runtime/std/index.js'
+import { concatBytes } from '../../../runtime/std/index.js'
 import { exactField } from '../../object/index.js'
 import type { ServerContext, WatchDescription } from '../context/actor-protocol.js'
 import type { Watcher } from '../cpu/clients.js'
@@ -191,10 +191,8 @@ export class WatchBroadcaster {
   /** Returns the group for a watch, to which the caller must add it at once. */
   groupFor(cacher: Cacher, selection: Selection, serializer: ResponseSerializer, watcher: Watcher): WatcherGroup {
     const key = `${serializer.key}\n${selection.key}\n${watcher.encoding} ${watcher.sharedBy} ${watcher.isTool}`
-    const groups = this.#groups.get(cacher) ?? new Map<string, WatcherGroup>()
-    this.#groups.set(cacher, groups)
-    const group = groups.get(key) ?? new WatcherGroup(key, cacher, selection, serializer, watcher)
-    groups.set(key, group)
+    const groups = this.#groups.getOrInsertComputed(cacher, () => new Map())
+    const group = groups.getOrInsertComputed(key, () => new WatcherGroup(key, cacher, selection, serializer, watcher))
     this.#index(cacher, indexKeyOf(group)).add(group)
     return group
   }
@@ -336,7 +334,7 @@ export class WatchBroadcaster {
     if (indexed.size === (unindexedGroups.length > 0 ? 1 : 0)) return unindexedGroups
     const eventsByGroup = new Map<WatcherGroup, CacheEvent[]>()
     const add = (key: string, event: CacheEvent): void => {
-      for (const group of indexed.get(key) ?? none) addToMultimap(eventsByGroup, group, event)
+      for (const group of indexed.get(key) ?? none) eventsByGroup.getOrInsert(group, []).push(event)
     }
     const fields = indexedFields.filter(name => cacher.format.kind.selectableFields.includes(name))
     for (const event of events) {
@@ -353,11 +351,8 @@ export class WatchBroadcaster {
   }
 
   #index(cacher: Cacher, key: string): Set<WatcherGroup> {
-    const indexed = this.#indexed.get(cacher) ?? new Map<string, Set<WatcherGroup>>()
-    this.#indexed.set(cacher, indexed)
-    const set = indexed.get(key) ?? new Set<WatcherGroup>()
-    indexed.set(key, set)
-    return set
+    const indexed = this.#indexed.getOrInsertComputed(cacher, () => new Map())
+    return indexed.getOrInsertComputed(key, () => new Set())
   }
 }
 

@@ -98,9 +98,7 @@ function patchTypes(): MessageTypeLookup {
   const cache = new Map<string, Type>([['JSONPatch', patchType]])
   return name => {
     if (!/^(?:Object(?:\..+)?|JSONPatch)$/.test(name)) return undefined
-    const type = cache.get(name) ?? { kind: 'object', name, parameters: [], field: () => dyn }
-    cache.set(name, type)
-    return type
+    return cache.getOrInsertComputed(name, () => ({ kind: 'object', name, parameters: [], field: () => dyn }))
   }
 }
 

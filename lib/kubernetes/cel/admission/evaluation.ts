@@ -104,8 +104,7 @@ class LazyVariables extends StructValue {
   }
 
   get(name: string): Value | undefined {
-    if (!this.#cache.has(name)) this.#cache.set(name, this.#evaluateVariable(name))
-    return this.#cache.get(name)
+    return this.#cache.getOrInsertComputed(name, () => this.#evaluateVariable(name))
   }
 
   equals(other: StructValue): boolean {

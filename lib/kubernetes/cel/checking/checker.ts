@@ -255,9 +255,7 @@ class Checker {
     const rename = (type: Type): Type => {
       if (type.kind !== 'variable')
         return type.parameters.length === 0 ? type : { ...type, parameters: type.parameters.map(rename) }
-      const typeVariable = names.get(type.name) ?? this.unifier.freshVariable()
-      names.set(type.name, typeVariable)
-      return typeVariable
+      return names.getOrInsertComputed(type.name, () => this.unifier.freshVariable())
     }
     return { paramTypes: paramTypes.map(rename), resultType: rename(resultType) }
   }

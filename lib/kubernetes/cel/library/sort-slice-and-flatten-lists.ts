@@ -77,7 +77,7 @@ export const listsLibrary: FunctionLibrary = {
     'list(list(A)).() -> list(A)': (list: List, meter: CostMeter) => flatten(list, 1n, meter),
     'list(dyn).(int) -> list(dyn)': flatten
   },
-  reverse: { 'list(A).() -> list(A)': ({ items }: List) => new List([...items].reverse()) },
+  reverse: { 'list(A).() -> list(A)': ({ items }: List) => new List(items.toReversed()) },
   distinct: { 'list(A).() -> list(A)': distinct },
   sort: overloadsForTypes(
     comparableTypes,

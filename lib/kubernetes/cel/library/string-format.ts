@@ -1,6 +1,5 @@
 // Implements `'%d of %s'.format([1, 'x'])`, as cel-go's string library does for the English locale (ext/formatting.go).
 
-import { hexOf } from '../../../runtime/std/index.js'
 import { formatType } from '../checking/static-datatype-definitions.js'
 import type { CostMeter } from '../values/cost-meter.js'
 import { typeOf } from '../values/runtime-typing.js'
@@ -103,7 +102,7 @@ function formatScientific(value: number, digits: number): string {
 
 function hexDigitsOf(item: Value): string | undefined {
   const bytes = typeof item === 'string' ? new TextEncoder().encode(item) : item
-  if (bytes instanceof Uint8Array) return hexOf(bytes)
+  if (bytes instanceof Uint8Array) return bytes.toHex()
   return integerOf(item)?.toString(16)
 }
 

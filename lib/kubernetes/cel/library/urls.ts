@@ -1,7 +1,7 @@
 // The CEL functions for URLs. As with Go's `ParseRequestURI` (net/url), the input must be an absolute URL or an
 // absolute path.
 
-import { addToMultimap, percentDecode, percentEncode } from '../../../runtime/std/index.js'
+import { percentDecode, percentEncode } from '../../../runtime/std/index.js'
 import { ErrorValue, List, type MapEntry, type MapKey, MapValue, OpaqueValue, type Value } from '../values/value.js'
 import { type FunctionLibrary, typesByName } from './function-signature-parser.js'
 
@@ -92,7 +92,7 @@ function queryOf({ query }: UrlComponents): Value {
     const key = decodePart(name)
     const value = decodePart(rest.join('='))
     if (key === undefined || value === undefined) continue
-    addToMultimap(values, key, value)
+    values.getOrInsert(key, []).push(value)
   }
   return new MapValue(
     new Map<MapKey, MapEntry>([...values].map(([key, list]) => [key, { key, value: new List(list) }]))

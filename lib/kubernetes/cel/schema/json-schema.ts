@@ -72,10 +72,8 @@ export function withTypeAndObjectMeta(schema: RuleSchema): RuleSchema {
     [kind, apiVersion, names?.name, names?.generateName].every(property => property?.type === 'string') &&
     metadata?.type === 'object'
   if (isDeclared) return schema
-  const extended = extendedSchemas.get(schema) ?? {
+  return extendedSchemas.getOrInsertComputed(schema, () => ({
     ...schema,
     properties: { ...schema.properties, ...objectMetaProperties, ...(names && { metadata: metadataOf(names) }) }
-  }
-  extendedSchemas.set(schema, extended)
-  return extended
+  }))
 }

@@ -1,7 +1,7 @@
 // Converts JSON to CEL values according to a schema (apiserver, pkg/cel/common/values.go). Nested values are converted
 // on first access.
 
-import { decodeBase64, getOwn, parseGoDuration } from '../../../runtime/std/index.js'
+import { getOwn, parseGoDuration } from '../../../runtime/std/index.js'
 import { deepEqual, isMap, parseTime, writeJson } from '../../object/index.js'
 import { type Type, types } from '../checking/static-datatype-definitions.js'
 import { parseTimestamp } from '../library/time-format.js'
@@ -92,7 +92,7 @@ function convertString(text: string, format: string): Value {
       return parseTimestamp(text.toUpperCase()) ?? new ErrorValue(`Invalid date-time formatted string ${text}`)
     case 'byte':
       try {
-        return decodeBase64(text)
+        return Uint8Array.fromBase64(text)
       } catch {
         return new ErrorValue(`Invalid byte formatted string ${text}`)
       }

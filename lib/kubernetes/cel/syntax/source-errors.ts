@@ -20,7 +20,7 @@ export class CelSyntaxError extends Error {
 const errorsMax = 100
 
 export function formatSourceErrors(source: string, errors: readonly SourceError[]): string {
-  const sorted = [...errors].sort((a, b) => a.at - b.at)
+  const sorted = errors.toSorted((a, b) => a.at - b.at)
   const lines = sorted.slice(0, errorsMax).map(error => format(source, error))
   if (sorted.length > errorsMax) lines.push(`${sorted.length - errorsMax} more errors were truncated`)
   return lines.join('\n')

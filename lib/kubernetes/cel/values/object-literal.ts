@@ -1,7 +1,6 @@
 // Represents the objects that an expression constructs with a literal such as `Object.spec{replicas: 3}`. It also
 // converts CEL values to JSON, so that they can be applied to an API object.
 
-import { encodeBase64 } from '../../../runtime/std/index.js'
 import { narrowInt64 } from '../../object/index.js'
 import type { Type } from '../checking/static-datatype-definitions.js'
 import { formatDuration, formatTimestamp } from '../library/time-format.js'
@@ -43,7 +42,7 @@ export function valueToJson(value: Value): unknown {
   if (typeof value === 'bigint') return narrowInt64(value)
   if (value instanceof Uint) return Number(value.value)
   if (value === null || typeof value !== 'object') return value
-  if (value instanceof Uint8Array) return encodeBase64(value)
+  if (value instanceof Uint8Array) return value.toBase64()
   if (value instanceof List) return firstErrorOrAll(value.items.map(valueToJson))
   if (value instanceof Duration) return formatDuration(value)
   if (value instanceof Timestamp) return formatTimestamp(value)

@@ -2,7 +2,7 @@
 // `kubernetes.io/kube-apiserver-serving`. The bundle holds the CA certificates that clients use to verify the API
 // server. Its name contains a hash of its content.
 
-import { formatPem, hexOf, readPem, sha256 } from '../../../runtime/std/index.js'
+import { formatPem, readPem, sha256 } from '../../../runtime/std/index.js'
 import { resources } from '../../client/index.js'
 import { parseCertificate } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
@@ -24,7 +24,7 @@ export const trustBundlePublisher: ControllerDefinition = {
     const authorities = readPem(options.rootCaPem).filter(block => parseCertificate(block)?.isAuthority)
     if (authorities.length === 0) return
     const trustBundle = [...new Set(authorities.map(formatPem))].join('')
-    const name = `${signerName.replace('/', ':')}:${hexOf(sha256(trustBundle).subarray(0, digestBytes))}`
+    const name = `${signerName.replace('/', ':')}:${sha256(trustBundle).subarray(0, digestBytes).toHex()}`
     const [resource, spec] = [resources.clusterTrustBundles, { signerName, trustBundle }]
     const bundles = scope.informer({ resource, fieldSelector: `spec.signerName=${signerName}` })
     const queue = scope.loop({

@@ -93,10 +93,10 @@ class CronJobController {
   }
 
   #runLogOf({ metadata }: CronJob): RunLog {
-    const runLog =
-      this.#runLogs.get(metadata.uid) ?? new RunLog(this.#scope.ctx, this.#scope.options.leadingSinceMs ?? 0)
-    this.#runLogs.set(metadata.uid, runLog)
-    return runLog
+    return this.#runLogs.getOrInsertComputed(
+      metadata.uid,
+      () => new RunLog(this.#scope.ctx, this.#scope.options.leadingSinceMs ?? 0)
+    )
   }
 
   *#reconcile(key: string): Flow<ReconcileResult> {

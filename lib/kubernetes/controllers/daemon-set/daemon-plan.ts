@@ -1,7 +1,6 @@
 // Pure functions that decide on which nodes a DaemonSet creates pods, which pods it deletes, and what its status is.
 // They follow upstream's daemon_controller.go and update.go.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
 import type { DaemonSet, DaemonSetStatus, Node, Pod } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
 import { resolveIntOrPercent } from '../deployment/rollout-bounds.js'
@@ -93,7 +92,7 @@ export function planDaemonUpdate(snapshot: DaemonSetSnapshot): DaemonSetUpdate {
   if (set.spec.updateStrategy?.type !== 'RollingUpdate') return { create: [], remove: [] }
   const desired = nodes.filter(node => checkNodeEligibility(node, set).shouldRun)
   const byNode = podsByNode(snapshot)
-  for (const { metadata } of desired) if (!byNode.has(metadata.name ?? '')) byNode.set(metadata.name ?? '', [])
+  for (const { metadata } of desired) byNode.getOrInsert(metadata.name ?? '', [])
   const { maxUnavailable = 0 } = set.spec.updateStrategy.rollingUpdate ?? {}
   const maxSurge = resolveMaxSurge(set, desired.length)
   const nodePods = [...byNode].map(([name, pods]) => ({ name, ...classifyNodePods(snapshot, pods) }))
@@ -229,7 +228,7 @@ function podsByNode({ pods }: DaemonSetSnapshot): Map<string, Pod[]> {
     const name = targetNodeOf(pod)
     // Terminal pods that are already being deleted are ignored.
     if (name === undefined || (isPodTerminal(pod) && isBeingDeleted(pod))) continue
-    addToMultimap(byNode, name, pod)
+    byNode.getOrInsert(name, []).push(pod)
   }
   return byNode
 }

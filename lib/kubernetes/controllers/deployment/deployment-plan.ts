@@ -60,7 +60,7 @@ function planOldScaleDown(deployment: Deployment, newest: ReplicaSet, old: reado
   const maxScaledDown = totalSize([...old, newest]) - minAvailable - newUnavailable
   if (maxScaledDown <= 0) return []
   const sizes = new Map(old.map(replicaSet => [replicaSet, sizeOf(replicaSet)]))
-  const oldestFirst = [...old].sort(byCreation)
+  const oldestFirst = old.toSorted(byCreation)
   const scaleDown = (replicaSet: ReplicaSet, count: number): void =>
     void sizes.set(replicaSet, (sizes.get(replicaSet) ?? 0) - count)
   // Unavailable pods are removed first. This does not reduce availability, and it keeps unhealthy old pods from
@@ -122,7 +122,7 @@ function planProportionally(deployment: Deployment, active: readonly ReplicaSet[
   // down.
   const bySize = (a: ReplicaSet, b: ReplicaSet): number =>
     sizeOf(b) - sizeOf(a) || (toAdd > 0 ? byCreation(b, a) : byCreation(a, b))
-  const sorted = [...active].sort(bySize)
+  const sorted = active.toSorted(bySize)
   let added = 0
   const sizes = sorted.map(replicaSet => {
     const share = toAdd === 0 ? 0 : limitedProportionalChange(replicaSet, deployment, toAdd, added)
@@ -157,7 +157,7 @@ function proportionalChange(replicaSet: ReplicaSet, deployment: Deployment): num
 function activeOrLatest(newest: ReplicaSet | undefined, old: readonly ReplicaSet[]): ReplicaSet | undefined {
   const active = [...old, ...(newest === undefined ? [] : [newest])].filter(isActive)
   if (active.length > 1) return undefined
-  return active[0] ?? newest ?? [...old].sort((a, b) => createdMs(b) - createdMs(a))[0]
+  return active[0] ?? newest ?? old.toSorted((a, b) => createdMs(b) - createdMs(a))[0]
 }
 
 function isSaturated(deployment: Deployment, newest: ReplicaSet | undefined): boolean {
@@ -184,8 +184,8 @@ export function planCleanup(
   const alive = old.filter(({ metadata }) => metadata.deletionTimestamp === undefined)
   const surplus = alive.length - limit
   if (surplus <= 0) return []
-  return [...alive]
-    .sort((a, b) => Number(revision(a) - revision(b)) || byCreation(a, b))
+  return alive
+    .toSorted((a, b) => Number(revision(a) - revision(b)) || byCreation(a, b))
     .slice(0, surplus)
     .filter(({ spec, status, metadata }) => {
       const idle = (status?.replicas ?? 0) === 0 && (spec.replicas ?? 1) === 0

@@ -159,7 +159,7 @@ class DisruptionController {
       if (size === undefined) throw new UnknownScaleError(`found no controllers for pod "${pod}"`)
       sizes.set(size.uid, size.replicas)
     }
-    return [...sizes.values()].reduce((sum, replicas) => sum + replicas, 0)
+    return sizes.values().reduce((sum, replicas) => sum + replicas, 0)
   }
 
   /**

@@ -96,12 +96,12 @@ export class EndpointHistory {
 
   #addLosses(state: EndpointState, ready: ReadonlyMap<string, Pod>): void {
     if (ready.size === this.#ready.size) return
-    const owners = new Set([...ready.values()].map(pod => controllerOf(pod)?.uid))
+    const owners = new Set(ready.values().map(pod => controllerOf(pod)?.uid))
     const lost = [...this.#ready.values()].filter(pod => !ready.has(uidOf(pod)))
     for (const pod of lost.slice(0, podCausesMax)) {
       // In a rollout, an old pod leaves after its successor, which has another owner, has become ready.
       const owner = controllerOf(pod)?.uid
-      const hasSuccessor = owner !== undefined && [...owners].some(other => other !== owner)
+      const hasSuccessor = owner !== undefined && owners.values().some(other => other !== owner)
       if (hasSuccessor && !this.#isFailing(state, uidOf(pod))) continue
       this.#losses.push({ uid: uidOf(pod), atMs: this.#ctx.clusterMs, ...this.#explainLoss(state, pod) })
     }

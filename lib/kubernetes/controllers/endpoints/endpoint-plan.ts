@@ -8,7 +8,7 @@
 // This file also sets the hints for `spec.trafficDistribution` (upstream's endpointslice/trafficdist). Topology-aware
 // hints depend on all endpoints together, and are computed in `zone-hints.ts`.
 
-import { addToMultimap, memoizeByObject } from '../../../runtime/std/index.js'
+import { memoizeByObject } from '../../../runtime/std/index.js'
 import type { Endpoint, EndpointPort, EndpointSlice, Node, Pod, Service } from '../../kinds/index.js'
 import { isBeingDeleted, semanticEqual } from '../../object/index.js'
 import { compareText, isPodReady, isPodTerminal } from '../pods/pod-status-predicates.js'
@@ -164,8 +164,7 @@ export function desiredEndpoints(
     }
     const { ports, portsKey, endpoint } = backend
     if (endpoint.addresses.length === 0) continue
-    const group = groups.get(portsKey) ?? { ports, endpoints: [] }
-    groups.set(portsKey, group)
+    const group = groups.getOrInsert(portsKey, { ports, endpoints: [] })
     group.endpoints.push(endpoint)
   }
   return [...groups.values()]
@@ -197,11 +196,7 @@ export function planSlices(
 ): SlicePlan {
   const plan = { create: [] as EndpointGroup[], update: [] as EndpointSlice[], remove: [] as EndpointSlice[] }
   const desiredGroups = groups.length === 0 ? [{ ports: [], endpoints: [] }] : groups
-  const byPorts = new Map<string, EndpointSlice[]>()
-  for (const slice of existing) {
-    const key = portKey(slice.ports ?? [])
-    addToMultimap(byPorts, key, slice)
-  }
+  const byPorts = Map.groupBy(existing, slice => portKey(slice.ports ?? []))
   for (const group of desiredGroups) {
     const key = portKey(group.ports)
     planGroup(plan, group, byPorts.get(key) ?? [], perSliceMax)
@@ -236,7 +231,7 @@ function planGroup(
   })
   const remaining = [...unassigned.values()]
   // To minimize writes, first fill the slices that must be updated anyway, and then the fullest of the others.
-  const fillOrder = [...drafts].sort(
+  const fillOrder = drafts.toSorted(
     (a, b) => Number(b.changed) - Number(a.changed) || b.endpoints.length - a.endpoints.length
   )
   for (const draft of fillOrder) {

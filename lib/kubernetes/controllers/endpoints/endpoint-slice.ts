@@ -289,8 +289,7 @@ class EndpointSliceController {
     if (error !== undefined) return holds.set(service, { text: `cannot update the EndpointSlices of {}: ${error}` })
     if (isBeingDeleted(service)) return holds.set(service, undefined)
     const findPod = (name: string) => this.#pods.store.get(objectKey({ namespace, name }))
-    const history = this.#histories.get(uid) ?? new EndpointHistory(ctx, findPod)
-    this.#histories.set(uid, history)
+    const history = this.#histories.getOrInsertComputed(uid, () => new EndpointHistory(ctx, findPod))
     holds.set(service, history.observe(state, slices))
   }
 

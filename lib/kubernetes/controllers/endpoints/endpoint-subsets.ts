@@ -32,23 +32,20 @@ export function endpointSubsets(
   const entries = entriesOf(service, pods)
   const truncated = entries.length > addressesMax
   const retained = truncated
-    ? new Set([...entries].sort((a, b) => Number(b.ready) - Number(a.ready)).slice(0, addressesMax))
+    ? new Set(entries.toSorted((a, b) => Number(b.ready) - Number(a.ready)).slice(0, addressesMax))
     : undefined
   const byPort = new Map<string, { readonly port: SubsetPort | undefined; readonly entries: AddressEntry[] }>()
   for (const entry of entries) {
     if (retained?.has(entry) === false) continue
     for (const port of entry.ports) {
       const key = port === undefined ? '' : portKeyOf(port)
-      const group = byPort.get(key)
-      if (group === undefined) byPort.set(key, { port, entries: [entry] })
-      else group.entries.push(entry)
+      byPort.getOrInsert(key, { port, entries: [] }).entries.push(entry)
     }
   }
   const subsets = new Map<string, EndpointSubset>()
   for (const [, { port, entries: portEntries }] of [...byPort].sort(([a], [b]) => compareText(a, b))) {
     const key = portEntries.map(({ address, ready }) => `${address.ip}/${address.targetRef?.uid}/${ready}`).join()
-    const subset = subsets.get(key) ?? subsetOf(portEntries)
-    subsets.set(key, subset)
+    const subset = subsets.getOrInsertComputed(key, () => subsetOf(portEntries))
     if (port !== undefined) subset.ports = [...(subset.ports ?? []), port]
   }
   return { subsets: [...subsets.values()], truncated }

@@ -26,8 +26,7 @@ export class TriggerTimeTracker {
     const key = objectKey(metadata)
     const creationTime = metadata.creationTimestamp ?? ''
     const isFirst = !this.#seenByService.has(key)
-    const seen = this.#seenByService.get(key) ?? { creationTime, pods: new Map() }
-    this.#seenByService.set(key, seen)
+    const seen = this.#seenByService.getOrInsertComputed(key, () => ({ creationTime, pods: new Map() }))
     // UTC timestamps can be compared as strings.
     const times = creationTime > seen.creationTime ? [creationTime] : []
     seen.creationTime = creationTime

@@ -67,7 +67,7 @@ function hasUnknownOwner(objects: Iterable<ApiObject>): boolean {
     existingUids.add(metadata.uid ?? '')
     for (const { uid } of metadata.ownerReferences ?? []) ownerUids.add(uid)
   }
-  return [...ownerUids].some(uid => !existingUids.has(uid))
+  return !ownerUids.isSubsetOf(existingUids)
 }
 
 export const garbageCollector: ControllerDefinition = {

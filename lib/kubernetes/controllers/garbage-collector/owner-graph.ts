@@ -113,14 +113,12 @@ export class OwnerGraph {
     }
     for (const reference of node.owners) {
       if (old?.owners.some(oldReference => hasSameCoordinates(oldReference, reference)) === true) continue
-      const ownerRecord = this.#ownerRecords.get(reference.uid)
-      if (ownerRecord === undefined)
-        this.#ownerRecords.set(reference.uid, {
-          dependents: new Set([node.uid]),
-          absentIdentities: new Set(),
-          isOwnerDeleted: false
-        })
-      else ownerRecord.dependents.add(node.uid)
+      const ownerRecord = this.#ownerRecords.getOrInsertComputed(reference.uid, () => ({
+        dependents: new Set(),
+        absentIdentities: new Set(),
+        isOwnerDeleted: false
+      }))
+      ownerRecord.dependents.add(node.uid)
       // An owner that is not in the graph may have been deleted long ago. An owner in foreground deletion requires this
       // dependent to be deleted too.
       const owner = this.#nodes.get(reference.uid)

@@ -39,11 +39,10 @@ export function buildRoutes(inputs: IngressInputs): {
   readonly hosts: readonly RoutedHost[]
   readonly certificates: readonly RoutedCertificate[]
 } {
-  const slices = new Map<string, EndpointSlice[]>()
-  for (const slice of inputs.slices) {
-    const key = `${slice.metadata.namespace}/${slice.metadata.labels?.[serviceNameLabel]}`
-    slices.set(key, [...(slices.get(key) ?? []), slice])
-  }
+  const slices = Map.groupBy(
+    inputs.slices,
+    slice => `${slice.metadata.namespace}/${slice.metadata.labels?.[serviceNameLabel]}`
+  )
   const hosts: RoutedHost[] = []
   const certificates: RoutedCertificate[] = []
   const classes = [...inputs.classes]

@@ -137,7 +137,7 @@ function canRemoveFinalizer(
 }
 
 const sortPodsByIndex = ({ pods, job }: JobSnapshot): readonly Pod[] =>
-  [...pods].sort((a, b) => (completionIndexOf(a, job) ?? -1) - (completionIndexOf(b, job) ?? -1))
+  pods.toSorted((a, b) => (completionIndexOf(a, job) ?? -1) - (completionIndexOf(b, job) ?? -1))
 
 const toUncountedPods = (succeeded: string[], failed: string[]): { succeeded?: string[]; failed?: string[] } => ({
   ...(succeeded.length === 0 ? {} : { succeeded }),

@@ -164,7 +164,7 @@ function planIndexes(snapshot: JobSnapshot, missing: number, nowMs: number): Omi
  * or duplicate index.
  */
 function surplusPods({ job, active, indexes }: JobSnapshot, atLeast: number): readonly Pod[] {
-  const ranked = [...active].sort(jobDeletionOrder)
+  const ranked = active.toSorted(jobDeletionOrder)
   if (indexes === undefined) return ranked.slice(0, Math.max(0, atLeast))
   const survivorByIndex = new Map<number, Pod>()
   // For each index, keep the pod that comes last in the deletion order.

@@ -93,11 +93,11 @@ function findProblems({
 }: NamespaceContentReport): Partial<typeof healthyConditions> {
   const problems: Partial<typeof healthyConditions> = {}
   if (discoveryFailures.length > 0) {
-    const message = `Discovery failed for some groups, ${discoveryFailures.length} failing: ${[...discoveryFailures].sort().join(', ')}`
+    const message = `Discovery failed for some groups, ${discoveryFailures.length} failing: ${discoveryFailures.toSorted().join(', ')}`
     problems.discovery = { ...healthyConditions.discovery, reason: 'DiscoveryFailed', message }
   }
   if (deletionFailures.length > 0) {
-    const message = `Failed to delete all resource types, ${deletionFailures.length} remaining: ${[...deletionFailures].sort().join(', ')}`
+    const message = `Failed to delete all resource types, ${deletionFailures.length} remaining: ${deletionFailures.toSorted().join(', ')}`
     problems.deletion = { ...healthyConditions.deletion, reason: 'ContentDeletionFailed', message }
   }
   const nonEmpty = remaining.filter(({ objects }) => objects.length > 0)

@@ -209,11 +209,10 @@ const addressesOf = ({ spec, status }: Service): readonly string[] => [
  * backends are blocked for the client.
  */
 function serviceBackendsOf({ services, slices, pods }: NetworkPolicyInputs): Record<string, readonly SocketAddress[]> {
-  const byService = new Map<string, EndpointSlice[]>()
-  for (const slice of slices) {
-    const key = `${slice.metadata.namespace}/${slice.metadata.labels?.[serviceNameLabel]}`
-    byService.set(key, [...(byService.get(key) ?? []), slice])
-  }
+  const byService = Map.groupBy(
+    slices,
+    slice => `${slice.metadata.namespace}/${slice.metadata.labels?.[serviceNameLabel]}`
+  )
   // The firewall identifies pods by their primary IP address.
   const primaryIpByIp = new Map(
     pods.flatMap(pod => (pod.status?.podIPs ?? []).map(({ ip }) => [ip, addressOf(pod)] as const))

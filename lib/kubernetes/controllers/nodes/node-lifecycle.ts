@@ -390,8 +390,7 @@ class NodeLifecycleController {
     const { options, ctx } = this.#scope
     const counts = new Map<string, { ready: number; failed: Node[] }>()
     for (const node of nodes) {
-      const count = counts.get(zoneOf(node)) ?? { ready: 0, failed: [] }
-      counts.set(zoneOf(node), count)
+      const count = counts.getOrInsert(zoneOf(node), { ready: 0, failed: [] })
       if (!countsInZone(node)) continue
       if (readyStatus(node) === 'True') count.ready++
       else count.failed.push(node)
@@ -418,8 +417,7 @@ class NodeLifecycleController {
   #setZoneRate(name: string, health: ZoneHealth): void {
     const { perSecond, isSuspended, nodeCount, failed } = health
     const nowMs = this.#scope.ctx.clusterMs
-    const zone = this.#zones.get(name) ?? { tokens: 1, lastRefillMs: nowMs, ...health }
-    this.#zones.set(name, zone)
+    const zone = this.#zones.getOrInsertComputed(name, () => ({ tokens: 1, lastRefillMs: nowMs, ...health }))
     zone.isSuspended = isSuspended
     zone.nodeCount = nodeCount
     zone.failed = failed

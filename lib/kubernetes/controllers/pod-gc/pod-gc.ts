@@ -71,8 +71,7 @@ class PodGcController {
       if (!referencedNodes.has(name) || this.#nodes.store.get(name) !== undefined) this.#missingNodes.delete(name)
     for (const name of referencedNodes) {
       if (this.#nodes.store.get(name) !== undefined) continue
-      const missing = this.#missingNodes.get(name) ?? { sinceMs: ctx.clusterMs, gone: false }
-      this.#missingNodes.set(name, missing)
+      const missing = this.#missingNodes.getOrInsert(name, { sinceMs: ctx.clusterMs, gone: false })
       if (missing.gone || ctx.clusterMs < missing.sinceMs + options.orphanQuarantineMs) continue
       const live = yield* client.get(resources.nodes, { name })
       if (!live.ok && live.error.reason === 'NotFound') missing.gone = true

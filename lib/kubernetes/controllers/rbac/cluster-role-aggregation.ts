@@ -75,7 +75,7 @@ export function aggregatedRules({ metadata, aggregationRule }: ClusterRole, all:
       if (!matchesLabels(labelSelector, other.metadata.labels)) continue
       for (const rule of other.rules ?? []) {
         const key = ruleKey(rule)
-        if (!rules.has(key)) rules.set(key, rule)
+        rules.getOrInsert(key, rule)
       }
     }
   }

@@ -81,10 +81,7 @@ export function planSteps(
   }
   const isMissingOrUnavailable = (pod: Pod | undefined): boolean => pod === undefined || isUnavailable(snapshot, pod)
   const replicaPhases = isOrdered ? replicaSteps.map(step => [step]) : [replicaSteps]
-  if (
-    isOrdered &&
-    [...slots.values()].some(pod => isMissingOrUnavailable(pod) || (pod !== undefined && isPodTerminal(pod)))
-  )
+  if (isOrdered && slots.values().some(pod => isMissingOrUnavailable(pod) || (pod !== undefined && isPodTerminal(pod))))
     return replicaPhases
   const ownerSteps = condemned
     .filter(pod => claims.hasWrongOwners(pod))

@@ -74,7 +74,7 @@ export class BlockedPods {
     else this.#byVolume.set(volume, blocked)
     for (const { pod } of affected) {
       const { uid } = pod.metadata
-      const waiting = [...this.#byVolume.values()].find(pods => pods.has(uid))
+      const waiting = this.#byVolume.values().find(pods => pods.has(uid))
       this.#holds.set(pod, waiting?.get(uid)?.hold)
     }
   }

@@ -1,6 +1,6 @@
 // Defines the ClusterTrustBundle kind, which holds CA certificates that any pod may mount.
 
-import { addToMultimap, encodeBase64, type PemBlock, readPem } from '../../../runtime/std/index.js'
+import { type PemBlock, readPem } from '../../../runtime/std/index.js'
 import { names } from '../../names/index.js'
 import { type ApiObject, byteLength, column, type FieldError, nameColumn, validateNames } from '../../object/index.js'
 import { defineKind } from '../define-kind.js'
@@ -53,7 +53,7 @@ function validateTrustAnchors(blocks: readonly PemBlock[]): readonly string[] {
     .flatMap((message, index) => (message === undefined ? [] : `entry ${index} ${message}`))
   if (errors.length > 0) return errors
   const indexesByContent = new Map<string, number[]>()
-  for (const [index, { bytes }] of blocks.entries()) addToMultimap(indexesByContent, encodeBase64(bytes), index)
+  for (const [index, { bytes }] of blocks.entries()) indexesByContent.getOrInsert(bytes.toBase64(), []).push(index)
   return [...indexesByContent.values()]
     .filter(indexes => indexes.length > 1)
     .map(indexes => `duplicate trust anchor (indices [${indexes.join(' ')}])`)

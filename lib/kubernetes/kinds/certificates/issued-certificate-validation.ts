@@ -2,7 +2,7 @@
 // remaining checks.
 
 import { encodeDer, requestInfoOf } from '../../../runtime/asn1/index.js'
-import { decodeBase64, equalBytes, readPem } from '../../../runtime/std/index.js'
+import { equalBytes, readPem } from '../../../runtime/std/index.js'
 import { byteLength, type FieldError, parseTime } from '../../object/index.js'
 import { FieldValidator } from '../field-validator.js'
 import type { PodCertificateRequest } from './pod-certificate-request.js'
@@ -31,7 +31,7 @@ function checkChain(validator: FieldValidator, request: PodCertificateRequest, n
   const leaf = parseCertificate(first)
   if (leaf === undefined) return reject('leaf certificate does not parse as valid X.509')
   checkNames(validator, leaf)
-  const key = requestInfoOf(decodeBase64(request.spec.stubPKCS10Request ?? ''))?.subjectPKInfo
+  const key = requestInfoOf(Uint8Array.fromBase64(request.spec.stubPKCS10Request ?? ''))?.subjectPKInfo
   if (key === undefined || !equalBytes(encodeDer(key), leaf.key))
     return reject('leaf certificate was not issued to the requested public key')
   checkTimes(validator, request, leaf, nowMs)

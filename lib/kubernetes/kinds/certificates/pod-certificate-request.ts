@@ -5,7 +5,6 @@
 // signature, the permission to sign, and the issued certificate (`validateIssuedCertificate`).
 
 import * as asn1 from '../../../runtime/asn1/index.js'
-import { decodeBase64, hexOf } from '../../../runtime/std/index.js'
 import type { Gates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import {
@@ -125,7 +124,7 @@ function validateSpec({ spec }: PodCertificateRequest): readonly FieldError[] {
       'exactly one of (stubPKCS10Request) or (pkixPublicKey, proofOfPossession) must be set'
     )
   else if (base64Bytes(stub) > stubBytesMax) validator.tooLong('stubPKCS10Request', stubBytesMax)
-  else checkKey(validator, 'stubPKCS10Request', asn1.requestInfoOf(decodeBase64(stub))?.subjectPKInfo)
+  else checkKey(validator, 'stubPKCS10Request', asn1.requestInfoOf(Uint8Array.fromBase64(stub))?.subjectPKInfo)
   return validator.errors
 }
 
@@ -135,7 +134,7 @@ const curves = { p224: '06052b81040021', p256: '06082a8648ce3d030107', p384: '06
 
 function checkKey(validator: FieldValidator, name: string, key: asn1.SubjectPublicKeyInfo | undefined): void {
   const { algorithm, parameters } = key?.algorithm ?? {}
-  const curve = parameters ? hexOf(new Uint8Array(parameters)) : ''
+  const curve = parameters ? new Uint8Array(parameters).toHex() : ''
   if (key === undefined || (algorithm === algorithms.ecdsa && !Object.values(curves).includes(curve)))
     validator.invalidWithoutValue(name, 'must be a valid PKCS#10 CSR')
   else if (curve === curves.p224)

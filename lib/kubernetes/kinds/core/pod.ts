@@ -1,6 +1,5 @@
 // Defines the Pod kind, which runs one or more containers on one node.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
 import { defaultGates } from '../../feature-gates/index.js'
 import { names } from '../../names/index.js'
 import { defineKind, keepMetadata, specChanged, statusSubresource } from '../define-kind.js'
@@ -36,7 +35,7 @@ function keepObservedGenerations(status: PodStatus, old: PodStatus): void {
   if (old.observedGeneration !== undefined) status.observedGeneration ??= old.observedGeneration
   const byType = new Map<string, (number | undefined)[]>()
   for (const { type, observedGeneration } of [...(old.conditions ?? [])].reverse())
-    addToMultimap(byType, type, observedGeneration)
+    byType.getOrInsert(type, []).push(observedGeneration)
   for (const condition of status.conditions ?? []) {
     const before = byType.get(condition.type)?.pop()
     if (before !== undefined) condition.observedGeneration ??= before

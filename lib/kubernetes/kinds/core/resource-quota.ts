@@ -63,8 +63,7 @@ export const resourceQuotaKind: Kind<ResourceQuota> = defineKind<ResourceQuota>(
   validateUpdate: ({ spec }, { spec: old }) => {
     const validator = new FieldValidator('spec')
     const [after, before] = [new Set(spec.scopes), new Set(old.scopes)]
-    if (after.size !== before.size || [...after].some(scope => !before.has(scope)))
-      validator.invalid('scopes', spec.scopes, immutableMessage)
+    if (after.symmetricDifference(before).size > 0) validator.invalid('scopes', spec.scopes, immutableMessage)
     return validator.errors
   },
   validateStatusUpdate: ({ status }) => {

@@ -1,6 +1,5 @@
 // Defines the Secret kind, which holds confidential data. Values are base64-encoded, which is not encryption.
 
-import { decodeBase64, encodeBase64 } from '../../../runtime/std/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,
@@ -118,10 +117,10 @@ function tlsWarnings({ type, data = {} }: Secret): readonly string[] {
 /** Returns '' for invalid base64, which schema validation has already rejected. */
 function fromBase64(text: string): string {
   try {
-    return new TextDecoder().decode(decodeBase64(text))
+    return new TextDecoder().decode(Uint8Array.fromBase64(text))
   } catch {
     return ''
   }
 }
 
-const toBase64 = (text: string): string => encodeBase64(new TextEncoder().encode(text))
+const toBase64 = (text: string): string => new TextEncoder().encode(text).toBase64()

@@ -137,7 +137,7 @@ export const resourceClaimKind: Kind<ResourceClaim> = defineKind<ResourceClaim>(
     const { status } = claim
     if (status?.devices === undefined) return
     const allocated = devicesOf(status)
-    const deallocated = [...devicesOf(old.status)].filter(device => !allocated.has(device))
+    const deallocated = [...devicesOf(old.status).difference(allocated)]
     const remaining = status.devices.filter(device => !deallocated.includes(idOf(device)))
     if (remaining.length > 0) status.devices = remaining
     else delete status.devices

@@ -151,7 +151,7 @@ function checkTopology(validator: FieldValidator, { matchLabelExpressions: expre
 
 /** Returns a key that is equal for terms that differ only in order. */
 const topologyKeyOf = ({ matchLabelExpressions: expressions = [] }: Topology): string =>
-  JSON.stringify(expressions.map(({ key = '', values = [] }) => JSON.stringify([key, [...values].sort()])).sort())
+  JSON.stringify(expressions.map(({ key = '', values = [] }) => JSON.stringify([key, values.toSorted()])).sort())
 
 function validateClassUpdate(storage: StorageClass, old: StorageClass, gates?: Gates): readonly FieldError[] {
   const validator = new FieldValidator('', gates)

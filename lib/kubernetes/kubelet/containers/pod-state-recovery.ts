@@ -73,7 +73,7 @@ export function viewsForNewSandbox(
   }
   if (pod.spec.restartPolicy === 'Never' || pod.spec.containers.every(isFinished)) return []
   // Without init containers, nothing has to wait for its turn, and an exit that the runtime knows is an ordinary one.
-  const isUnknown = [...views.values()].some(({ run }) => run?.reason === unknownReason)
+  const isUnknown = views.values().some(({ run }) => run?.reason === unknownReason)
   if ((pod.spec.initContainers ?? []).length === 0 && !isUnknown) return []
   // A pod with a completed regular container counts as initialized, so only its sidecars would start.
   const inits = (pod.spec.initContainers ?? []).filter(

@@ -30,7 +30,7 @@ export function checkStorageLimits(
   bytes: Readonly<Record<string, number>>,
   containers: ReadonlyMap<string, { readonly disk: number }> = new Map()
 ): string | undefined {
-  let sum = [...containers.values()].reduce((total, { disk }) => total + disk, 0)
+  let sum = containers.values().reduce((total, { disk }) => total + disk, 0)
   for (const { name, emptyDir } of spec.volumes ?? []) {
     if (emptyDir === undefined || emptyDir.medium === 'Memory') continue
     const used = bytes[`${metadata.uid}/${name}`] ?? 0

@@ -102,9 +102,7 @@ export class PodObjectCache {
   }
 
   #entryOf({ metadata: { uid = '' } }: Pod): PodEntry {
-    const entry = this.#pods.get(uid) ?? { references: new Map(), claims: new Map() }
-    this.#pods.set(uid, entry)
-    return entry
+    return this.#pods.getOrInsertComputed(uid, () => ({ references: new Map(), claims: new Map() }))
   }
 
   /** Keeps the object watched for at least `forMs`. */

@@ -1,7 +1,7 @@
 // Fetches the Docker configurations in a pod's imagePullSecrets. Secrets of other types are ignored, as in upstream.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { decodeBase64, decodeUtf8 } from '../../../runtime/std/index.js'
+import { decodeUtf8 } from '../../../runtime/std/index.js'
 import type { Pod, Secret } from '../../kinds/index.js'
 import { eventReferenceOf, type PodHost } from '../pod-worker-dependencies.js'
 import { pullSecretNamesOf } from './pod-object-cache.js'
@@ -19,9 +19,9 @@ export function* fetchPullSecrets(
   const { found } = yield* host.podObjects.read<Secret>(pod, 'secrets', names)
   const secrets = [...found.values()].flatMap(({ type = '', data }) => {
     const text = data?.[dataKeyBySecretType.get(type) ?? '']
-    return text === undefined ? [] : [decodeUtf8(decodeBase64(text))]
+    return text === undefined ? [] : [decodeUtf8(Uint8Array.fromBase64(text))]
   })
-  return { secrets, missing: [...names].filter(name => !found.has(name)) }
+  return { secrets, missing: [...names.difference(found)] }
 }
 
 export function warnOfMissingPullSecrets(host: PodHost, pod: Pod, missing: readonly string[]): void {

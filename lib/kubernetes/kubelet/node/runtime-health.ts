@@ -120,9 +120,12 @@ export class RuntimeHealth {
 
   #stateOf(actors: RuntimeActors): RuntimeState {
     const respondedAtMs = this.#ctx.clusterMs
-    const state = this.#states.get(actors.address) ?? { ...actors, respondedAtMs, check: undefined, outage: undefined }
-    this.#states.set(actors.address, state)
-    return state
+    return this.#states.getOrInsertComputed(actors.address, () => ({
+      ...actors,
+      respondedAtMs,
+      check: undefined,
+      outage: undefined
+    }))
   }
 
   #recordOutage(state: RuntimeState, type: Outage['type'], sinceClusterMs: number): void {

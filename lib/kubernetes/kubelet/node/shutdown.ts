@@ -24,7 +24,7 @@ const pollMs = 100
 
 /** Groups the pods in termination order. Pods below the lowest listed priority join the first group. */
 export function shutdownGroups(graces: readonly ShutdownGrace[], pods: readonly Pod[]): readonly ShutdownGroup[] {
-  const sorted = [...graces].sort((a, b) => a.priority - b.priority)
+  const sorted = graces.toSorted((a, b) => a.priority - b.priority)
   const groupOf = ({ spec }: Pod): number =>
     Math.max(
       0,

@@ -81,7 +81,7 @@ export class PodWorkers {
    * pod is allocated new ones.
    */
   takeOver(pods: readonly Pod[]): void {
-    const workers = [...pods].sort(byAge).map(pod => this.#newWorker(pod))
+    const workers = pods.toSorted(byAge).map(pod => this.#newWorker(pod))
     const adopted = workers.filter(worker => !worker.awaitsAdmission)
     for (const worker of adopted) {
       const rejection = isTerminal(worker.pod) ? undefined : this.#admission.readmit(worker.pod)

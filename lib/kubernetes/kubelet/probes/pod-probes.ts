@@ -87,9 +87,7 @@ export class PodProbes {
     const beganAtMs = this.#beganAtMs ?? ctx.clusterMs
     const jitterMsMax = beganAtMs - startedMs < periodMs ? periodMs : 0
     this.#tickerStarts ??= new Map()
-    const startMs = this.#tickerStarts.get(key) ?? beganAtMs + Math.ceil(ctx.random() * jitterMsMax)
-    this.#tickerStarts.set(key, startMs)
-    return startMs
+    return this.#tickerStarts.getOrInsertComputed(key, () => beganAtMs + Math.ceil(ctx.random() * jitterMsMax))
   }
 
   #newStates(container: Container, startedAtMs: number, clock: ProbeClock): ProbeStates {

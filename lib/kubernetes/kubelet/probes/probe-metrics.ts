@@ -34,15 +34,13 @@ export class ProbeMetrics {
     durationMs: number
   ): void {
     const { namespace = '', name: pod = '', uid = '' } = metadata
-    const rows = this.#rows.get(uid) ?? new Map<string, Row>()
-    this.#rows.set(uid, rows)
+    const rows = this.#rows.getOrInsertComputed(uid, () => new Map())
     const type = kind.slice(0, 1).toUpperCase() + kind.slice(1)
-    const row = rows.get(`${name}/${kind}`) ?? {
+    const row = rows.getOrInsertComputed(`${name}/${kind}`, () => ({
       labels: { probe_type: type, container: name, pod, namespace },
       counts: new Map(),
       durations: new DurationHistogram()
-    }
-    rows.set(`${name}/${kind}`, row)
+    }))
     row.counts.set(resultLabels[result], (row.counts.get(resultLabels[result]) ?? 0) + 1)
     if (resultLabels[result] === 'successful') row.durations.observe(durationMs)
   }

@@ -49,7 +49,7 @@ export function queryOf(path: string): ReadonlyMap<string, readonly string[]> {
   for (const pair of text.split('&')) {
     const [name = '', ...rest] = pair.split('=')
     const value = decodeUrlComponent(rest.join('='))
-    if (name !== '') values.set(name, [...(values.get(name) ?? []), value])
+    if (name !== '') values.getOrInsert(name, []).push(value)
   }
   return values
 }

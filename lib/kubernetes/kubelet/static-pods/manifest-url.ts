@@ -53,11 +53,11 @@ export function* fetchManifest(
 }
 
 function headersOf(lines: readonly string[], excluded: readonly string[]): OutgoingHeaders {
-  const headers = new Map<string, readonly string[]>()
+  const headers = new Map<string, string[]>()
   for (const line of lines) {
     const colon = line.indexOf(':')
     const name = line.slice(0, colon).trim().toLowerCase()
-    if (!excluded.includes(name)) headers.set(name, [...(headers.get(name) ?? []), line.slice(colon + 1).trim()])
+    if (!excluded.includes(name)) headers.getOrInsert(name, []).push(line.slice(colon + 1).trim())
   }
   return Object.fromEntries(
     [...headers].map(([name, values]) => [name, values.length === 1 ? (values[0] as string) : values])

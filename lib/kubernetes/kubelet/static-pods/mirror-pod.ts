@@ -2,7 +2,7 @@
 // whether it still matches its manifest.
 
 import type { TextFile } from '../../../io/text-files/index.js'
-import { hexOf, sha256 } from '../../../runtime/std/index.js'
+import { sha256 } from '../../../runtime/std/index.js'
 import type { Node, Pod } from '../../kinds/index.js'
 import { formatMicroTime, writeJson } from '../../object/index.js'
 import { parseManifest } from './manifests.js'
@@ -97,4 +97,4 @@ function mirrorOf({ metadata, spec }: MirrorPod, source: PodSource, hash: string
   }
 }
 
-const digestOf = (text: string): string => hexOf(sha256(text)).slice(0, hashLength)
+const digestOf = (text: string): string => sha256(text).toHex().slice(0, hashLength)

@@ -89,9 +89,8 @@ export class StatusQueue {
 
   /** Queues a new status. */
   set(owner: StatusOwner, report: Report): void {
-    const entry = this.#entries.get(owner.uid) ?? { owner, report, syncedRevision: 0 }
+    const entry = this.#entries.getOrInsert(owner.uid, { owner, report, syncedRevision: 0 })
     entry.report = report
-    this.#entries.set(owner.uid, entry)
     this.#unwritten.add(entry)
     if (this.#isLinePublished) this.#line.set(owner.pod, unwrittenHold)
     this.#hasNewStatus = true

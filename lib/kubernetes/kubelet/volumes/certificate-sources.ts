@@ -62,7 +62,7 @@ export class CertificateSources {
   get isWaiting(): boolean {
     return (
       this.#bundles?.informer.synced === false ||
-      [...this.#certificates.values()].some(certificate => certificate.projection === notIssued)
+      this.#certificates.values().some(certificate => certificate.projection === notIssued)
     )
   }
 
@@ -104,7 +104,5 @@ const matchesSource = ({ metadata, spec }: ClusterTrustBundle, { name, signerNam
 const anchorsCache = new WeakMap<ClusterTrustBundle, readonly string[]>()
 
 function anchorsOf(bundle: ClusterTrustBundle): readonly string[] {
-  const parsed = anchorsCache.get(bundle) ?? readPem(bundle.spec.trustBundle ?? '').map(formatPem)
-  anchorsCache.set(bundle, parsed)
-  return parsed
+  return anchorsCache.getOrInsertComputed(bundle, () => readPem(bundle.spec.trustBundle ?? '').map(formatPem))
 }

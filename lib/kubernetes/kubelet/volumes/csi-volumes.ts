@@ -28,7 +28,7 @@ export class CsiVolumes {
 
   /** Whether some volume is not attached to the node yet. */
   get isWaiting(): boolean {
-    return [...this.#published.values()].some(({ step }) => step === 'attach')
+    return this.#published.values().some(({ step }) => step === 'attach')
   }
 
   /** This is set if the pod must fail because the node has reached its volume attachment limit. */
@@ -50,9 +50,9 @@ export class CsiVolumes {
     for (const [volume, persistent] of this.#volumes(claims))
       if (this.#published.get(volume.name)?.step !== 'done')
         this.#published.set(volume.name, yield* this.#publish(volume, persistent))
-    const needsMaintenance = [...this.#published.values()].some(
-      published => published.step === 'done' && (published.requiresRepublish || published.canExpand)
-    )
+    const needsMaintenance = this.#published
+      .values()
+      .some(published => published.step === 'done' && (published.requiresRepublish || published.canExpand))
     if (needsMaintenance) this.#maintenance ??= this.#host.ctx.run(this.#maintain(claims))
   }
 

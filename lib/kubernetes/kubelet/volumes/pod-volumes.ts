@@ -346,7 +346,7 @@ export class PodVolumes {
 
   *#renew(): Flow<void> {
     for (;;) {
-      const dueMs = Math.min(...[...this.#tokens.values()].map(({ renewAtMs }) => renewAtMs))
+      const dueMs = Math.min(...this.#tokens.values().map(({ renewAtMs }) => renewAtMs))
       yield* sleep('cluster', Math.max(renewalRetryMs, dueMs - this.#host.ctx.clusterMs))
       yield* this.#fetchTokens()
       this.refresh()

@@ -5,7 +5,6 @@
 // a few standard files and directories. A claimed volume without a CSI driver is also stored on the node. An
 // unsupported volume type fails with an error that names the type, so no volume merely appears to be mounted.
 
-import { decodeBase64 } from '../../../runtime/std/index.js'
 import type { EnvSourceLookup } from '../../container-environment/index.js'
 import {
   type DownwardApiContext,
@@ -348,7 +347,9 @@ interface KeyedSource {
 function addConfigMap(draft: Draft, source: KeyedSource, sources: EnvSourceLookup): void {
   const found = sources.configMap(source.name ?? '')
   if (found === undefined && source.optional !== true) throw new MountError(`configmap "${source.name}" not found`)
-  const binary = Object.entries(found?.binaryData ?? {}).map(([key, value]) => [key, decodeBase64(value)] as const)
+  const binary = Object.entries(found?.binaryData ?? {}).map(
+    ([key, value]) => [key, Uint8Array.fromBase64(value)] as const
+  )
   addKeys(
     draft,
     source,
@@ -360,7 +361,9 @@ function addConfigMap(draft: Draft, source: KeyedSource, sources: EnvSourceLooku
 function addSecret(draft: Draft, source: KeyedSource, sources: EnvSourceLookup): void {
   const found = sources.secret(source.name ?? '')
   if (found === undefined && source.optional !== true) throw new MountError(`secret "${source.name}" not found`)
-  const data = Object.fromEntries(Object.entries(found?.data ?? {}).map(([key, value]) => [key, decodeBase64(value)]))
+  const data = Object.fromEntries(
+    Object.entries(found?.data ?? {}).map(([key, value]) => [key, Uint8Array.fromBase64(value)])
+  )
   addKeys(draft, source, data, 'references non-existent secret key')
 }
 

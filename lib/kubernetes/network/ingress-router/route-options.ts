@@ -131,11 +131,9 @@ export function corsHeaders(cors: Cors, origin: string): Record<string, string> 
   }
 }
 
-const escapeRegExp = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')
-
 /** A `*` in an origin matches one DNS label. */
 const originPattern = (allowed: string): RegExp =>
-  new RegExp(`^${escapeRegExp(allowed).replace('\\*', '[A-Za-z0-9-]+')}$`, 'i')
+  new RegExp(`^${RegExp.escape(allowed).replace('\\*', '[A-Za-z0-9-]+')}$`, 'i')
 
 export const cookieOf = ({ headers }: Pick<RouterRequest, 'headers'>, name: string): string | undefined =>
   textOf(headers.cookie)

@@ -74,7 +74,7 @@ function positionsOf(items: readonly Json[], key: string | undefined): Map<Ident
   const found = new Map<Identity, number>()
   items.forEach((item, index) => {
     const name = identity(item, key)
-    if (!found.has(name)) found.set(name, index)
+    found.getOrInsert(name, index)
   })
   return found
 }

@@ -4,7 +4,7 @@
 // empty one. Every write is compared, so equal values must be cheap to skip, and the set of changes is built once,
 // directly in its stored order.
 
-import { addToMultimap, getOwn } from '../../../runtime/std/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import { deepEqual, isMap } from '../compare-clone-and-validate-metadata.js'
 import type { Schema, Schemas } from '../schema.js'
 import { type CompiledField, type CompiledSchema, compiledSchema } from './compiled-schema.js'
@@ -154,7 +154,7 @@ class Comparer {
     const result = new Map<string, unknown[]>()
     for (const item of list) {
       const step = stepOf(item, schema, this.#schemas)
-      if (step !== undefined) addToMultimap(result, step, item)
+      if (step !== undefined) result.getOrInsert(step, []).push(item)
     }
     return result
   }

@@ -141,8 +141,7 @@ export function withOrderedSteps(set: FieldSet): FieldSet {
   let values: Map<string, readonly unknown[]> | undefined
   const read = (step: string): readonly unknown[] => {
     values ??= new Map()
-    if (!values.has(step)) values.set(step, valuesOf(step))
-    return values.get(step) as readonly unknown[]
+    return values.getOrInsertComputed(step, () => valuesOf(step))
   }
   if (steps.every((step, index) => index === 0 || byStep(steps[index - 1] as string, step, read) < 0)) return set
   const result: FieldSet = {}

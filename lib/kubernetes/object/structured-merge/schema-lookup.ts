@@ -55,7 +55,7 @@ export function mapKeysOf(list: Schema): readonly string[] | undefined {
   if (keys === undefined) return list.patchMergeKey === undefined ? undefined : [list.patchMergeKey]
   let sorted = sortedKeys.get(keys)
   if (sorted === undefined) {
-    sorted = [...keys].sort()
+    sorted = keys.toSorted()
     sortedKeys.set(keys, sorted)
   }
   return sorted

@@ -5,7 +5,7 @@
 // assumption. Each pod counts once, on the node where it was last reported. This class is both upstream's cache and its
 // snapshot, because scheduling is synchronous and needs no separate snapshot.
 
-import { addToMultimap, getOwn } from '../../../runtime/std/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import { defaultGates, type Gates } from '../../feature-gates/index.js'
 import type { Node } from '../../kinds/index.js'
 import { DeviceCache } from '../dra/device-cache.js'
@@ -201,9 +201,8 @@ export class Cluster {
    */
   nominate(pod: PodInfo, nodeName: string): void {
     this.clearNomination(pod.uid)
-    const pods = this.#nominated.get(nodeName) ?? new Map<string, PodInfo>()
+    const pods = this.#nominated.getOrInsertComputed(nodeName, () => new Map())
     pods.set(pod.uid, pod)
-    this.#nominated.set(nodeName, pods)
     this.#nominations.set(pod.uid, nodeName)
   }
 
@@ -231,12 +230,7 @@ export class Cluster {
   // Bookkeeping ------------------------------------------------------------------------------------
 
   #getOrCreateNode(name: string): NodeInfo {
-    let node = this.#nodes.get(name)
-    if (node === undefined) {
-      node = new NodeInfo(name)
-      this.#nodes.set(name, node)
-    }
-    return node
+    return this.#nodes.getOrInsertComputed(name, () => new NodeInfo(name))
   }
 
   #dropIfUnused(node: NodeInfo): void {
@@ -259,7 +253,7 @@ export class Cluster {
     for (const node of this.#nodes.values()) {
       if (node.node === undefined) continue
       const zone = zoneOf(node.facts.labels)
-      addToMultimap(zones, zone, node)
+      zones.getOrInsert(zone, []).push(node)
     }
     this.#ordered = []
     const longest = Math.max(0, ...[...zones.values()].map(members => members.length))

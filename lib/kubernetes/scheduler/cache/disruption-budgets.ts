@@ -18,14 +18,13 @@ export class DisruptionBudgets {
 
   set({ metadata, spec, status }: PodDisruptionBudget): void {
     const { namespace = '' } = metadata
-    const budgets = this.#namespaces.get(namespace) ?? new Map<string, Budget>()
+    const budgets = this.#namespaces.getOrInsertComputed(namespace, () => new Map())
     const selector = selectorOf(spec.selector)
     budgets.set(objectKey(metadata), {
       selector,
       allowed: status?.disruptionsAllowed ?? 0,
       disrupted: status?.disruptedPods ?? {}
     })
-    this.#namespaces.set(namespace, budgets)
   }
 
   delete({ metadata }: PodDisruptionBudget): void {

@@ -19,11 +19,7 @@ export class PodAffinities {
 
   add({ affinity: terms }: PodInfo, node: NodeInfo): void {
     if (terms === undefined) return
-    let group = this.#byKey.get(terms.key)
-    if (group === undefined) {
-      group = { terms, nodes: new Map() }
-      this.#byKey.set(terms.key, group)
-    }
+    const group = this.#byKey.getOrInsertComputed(terms.key, () => ({ terms, nodes: new Map() }))
     group.nodes.set(node, (group.nodes.get(node) ?? 0) + 1)
   }
 

@@ -23,23 +23,15 @@ export class PodGroups {
   readonly #namespaces = new Map<string, Map<string, PodGroup>>()
 
   add(pod: PodInfo, node: NodeInfo): void {
-    let groups = this.#namespaces.get(pod.namespace)
-    if (groups === undefined) {
-      groups = new Map()
-      this.#namespaces.set(pod.namespace, groups)
-    }
+    const groups = this.#namespaces.getOrInsertComputed(pod.namespace, () => new Map())
     const name = groupName(pod)
-    let group = groups.get(name)
-    if (group === undefined) {
-      group = {
-        namespace: pod.namespace,
-        labels: pod.labels,
-        terminating: pod.terminating,
-        nodes: new Map(),
-        counts: new Map()
-      }
-      groups.set(name, group)
-    }
+    const group = groups.getOrInsertComputed(name, () => ({
+      namespace: pod.namespace,
+      labels: pod.labels,
+      terminating: pod.terminating,
+      nodes: new Map(),
+      counts: new Map()
+    }))
     group.nodes.set(node, (group.nodes.get(node) ?? 0) + 1)
     count(group, node, 1)
   }

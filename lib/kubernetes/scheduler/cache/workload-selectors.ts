@@ -18,9 +18,8 @@ export class Workloads {
   setService(namespace: string, name: string, selector: Record<string, string> | undefined): void {
     // A Service without a selector selects no pods, because its endpoints are managed externally.
     if (selector === undefined) return this.deleteService(namespace, name)
-    const services = this.#services.get(namespace) ?? new Map<string, Selector>()
+    const services = this.#services.getOrInsertComputed(namespace, () => new Map())
     services.set(name, selectorOfMap(selector))
-    this.#services.set(namespace, services)
   }
 
   deleteService(namespace: string, name: string): void {

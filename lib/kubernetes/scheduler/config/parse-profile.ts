@@ -49,7 +49,7 @@ function buildCatalog(userPlugins: readonly Plugin[], gates: Gates): PluginCatal
   const byName = new Map([...builtIn, ...userPlugins].map(plugin => [plugin.name, plugin]))
   const names = ['SchedulingGates', 'PrioritySort', ...byName.keys(), 'DefaultPreemption', 'DefaultBinder']
   const defaults = names.map(name => ({ name, weight: byName.get(name)?.weight }))
-  for (const plugin of optionalPlugins) if (!byName.has(plugin.name)) byName.set(plugin.name, plugin)
+  for (const plugin of optionalPlugins) byName.getOrInsert(plugin.name, plugin)
   return { gates, byName, defaults }
 }
 

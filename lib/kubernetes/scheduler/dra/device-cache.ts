@@ -1,7 +1,6 @@
 // The scheduler's cache for Dynamic Resource Allocation (DRA). It holds the claims, classes and devices, and tracks
 // which devices are reserved for pods that are being bound.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
 import {
   allocate,
   type CapacityAmounts,
@@ -255,9 +254,9 @@ export class DeviceCache {
   }
 
   #selects(selector: NonNullable<DeviceAllocation['nodeSelector']>, node: NodeFacts): boolean {
-    if (!this.#selectors.has(selector))
-      this.#selectors.set(selector, compileRequired(undefined, selector.nodeSelectorTerms))
-    const compiled = this.#selectors.get(selector)
+    const compiled = this.#selectors.getOrInsertComputed(selector, () =>
+      compileRequired(undefined, selector.nodeSelectorTerms)
+    )
     return compiled === undefined || matchesRequired(compiled, node)
   }
 
@@ -272,7 +271,7 @@ export class DeviceCache {
         ?.results ?? []) {
         if (adminAccess === true) continue // Admin access does not occupy a device.
         if (shareID === undefined) taken.add(`${driver}/${pool}/${device}`)
-        else addToMultimap(shares, `${driver}/${pool}/${device}`, consumedCapacity)
+        else shares.getOrInsert(`${driver}/${pool}/${device}`, []).push(consumedCapacity)
       }
     }
     for (const { status } of this.claims.values()) count(status?.allocation)

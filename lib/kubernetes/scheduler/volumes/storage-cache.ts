@@ -120,11 +120,9 @@ export class StorageCache {
   }
 
   #fits(volume: PersistentVolume, node: NodeFacts): boolean {
-    let cached = this.#affinities.get(volume)
-    if (cached === undefined) {
-      cached = { required: compileRequired(undefined, volume.spec.nodeAffinity?.required?.nodeSelectorTerms) }
-      this.#affinities.set(volume, cached)
-    }
+    const cached = this.#affinities.getOrInsertComputed(volume, () => ({
+      required: compileRequired(undefined, volume.spec.nodeAffinity?.required?.nodeSelectorTerms)
+    }))
     return cached.required === undefined || matchesRequired(cached.required, node)
   }
 

@@ -100,12 +100,10 @@ export class VersionedMap<T extends Timed> {
   #groupOf(prefix: string): ReadonlyMap<string, T[]> {
     const name = keyPrefixOf(prefix)
     if (name === '') return this.#versionsByKey
-    let group = this.#groups.get(name)
-    if (group === undefined) {
-      group = new Map([...this.#versionsByKey].filter(([key]) => key.startsWith(name)))
-      this.#groups.set(name, group)
-    }
-    return group
+    return this.#groups.getOrInsertComputed(
+      name,
+      () => new Map([...this.#versionsByKey].filter(([key]) => key.startsWith(name)))
+    )
   }
 }
 

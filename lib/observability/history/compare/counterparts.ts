@@ -3,8 +3,6 @@
 // Counting says only that one run has more. Its last occurrence need not be the extra one: if two nodes fail in one
 // run and one of them in the other, the extra failure is that of the other node, even if it came first.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
-
 export interface ObjectChange {
   readonly object: string
   readonly atMs: number
@@ -19,16 +17,10 @@ export function withoutCounterparts<T extends ObjectChange>(own: readonly T[], o
 }
 
 function surplusByObject<T extends ObjectChange>(own: readonly T[], other: readonly ObjectChange[]): T[] {
-  const otherByObject = groupByObject(other)
-  const groups = [...groupByObject(own)]
+  const otherByObject = Map.groupBy(other, change => change.object)
+  const groups = [...Map.groupBy(own, change => change.object)]
   const surplus = new Set(groups.flatMap(([object, changes]) => surplusOf(changes, otherByObject.get(object) ?? [])))
   return own.filter(change => surplus.has(change))
-}
-
-function groupByObject<T extends ObjectChange>(changes: readonly T[]): Map<string, T[]> {
-  const groups = new Map<string, T[]>()
-  for (const change of changes) addToMultimap(groups, change.object, change)
-  return groups
 }
 
 /** Pairs the changes in order, and returns those of `own` that are left because a later one is nearer in time. */

@@ -1,6 +1,5 @@
 // Sorts the objects of each group by their health at the end of a history, and says what the unhealthy ones wait for.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
 import {
   type ComponentState,
   componentsAtEnd,
@@ -22,9 +21,8 @@ export function endStateOf(history: History): EndState {
     const word = state && !changes.includes('deleted') ? healthOf(parseObjectName(object).kind, state) : undefined
     if (word === undefined) continue
     const group = groups.of(object)
-    const states = endState.get(group) ?? new Map<string, string[]>()
-    addToMultimap(states, word, object)
-    endState.set(group, states)
+    const states = endState.getOrInsertComputed(group, () => new Map())
+    states.getOrInsert(word, []).push(object)
   }
   return endState
 }

@@ -35,9 +35,7 @@ export class ObjectGroups {
 
   /** Returns the name of an object's group, such as `pods of Deployment web`. */
   of(object: string): string {
-    const group = this.#groups.get(object) ?? this.#nameGroup(object)
-    this.#groups.set(object, group)
-    return group
+    return this.#groups.getOrInsertComputed(object, () => this.#nameGroup(object))
   }
 
   #nameGroup(object: string): string {

@@ -3,7 +3,6 @@
 // What the user did is the input of a run, so it is left out. A hold counts once it has lasted for some time, because
 // brief ones depend on the order of messages.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
 import type { HoldEntry } from '../../../runtime/trace/index.js'
 import {
   authorOf,
@@ -55,7 +54,7 @@ export function outlineOf(history: History, period: Period, grouping: Grouping =
     if (atMs < fromMs || atMs > untilMs) return
     const { object } = record.entry
     const key = [groups.of(object), generalize(author), what].join('\n')
-    addToMultimap(outline, key, { record, object, atMs: atMs - fromMs })
+    outline.getOrInsert(key, []).push({ record, object, atMs: atMs - fromMs })
   }
   for (const object of history.objects()) {
     if (derivedKinds.has(parseObjectName(object).kind)) continue
@@ -92,8 +91,7 @@ function lastingHolds(history: History, timeOf: (record: Recorded) => number): H
     if (entry.type === 'write' && entry.changes.includes('deleted'))
       for (const holds of open.values()) end(holds, entry.object, record)
     if (entry.type !== 'hold' || entry.line !== undefined) continue
-    const holds = open.get(entry.holder) ?? new Map<string, Hold>()
-    open.set(entry.holder, holds)
+    const holds = open.getOrInsertComputed(entry.holder, () => new Map())
     if (generalize(holds.get(entry.object)?.entry.text ?? '') === generalize(entry.text) && entry.text !== '') continue
     for (const object of entry.object === '' ? [...holds.keys()] : [entry.object]) end(holds, object, record)
     if (entry.text !== '' && (entry.waitsFor ?? []).length === 0) holds.set(entry.object, { ...record, entry })

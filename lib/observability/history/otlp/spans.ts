@@ -4,7 +4,7 @@
 // Each step is a span of its author's service. Its first cause is its parent, and its other causes are links. A step
 // without causes begins a trace. A step takes no time, so its span lasts until the last of its effects.
 
-import { addToMultimap, hexOf, sha256 } from '../../../runtime/std/index.js'
+import { sha256 } from '../../../runtime/std/index.js'
 import type { HistoryRecord } from '../../../runtime/trace/index.js'
 import { tierOf } from '../cluster/index.js'
 import { buildCauseGraph, type ChainRecord, type ComponentState, type GraphStep, History } from '../why/index.js'
@@ -42,7 +42,7 @@ export function formatOtlp(
   const graph = buildCauseGraph(new History(records), components, ({ entry }) => tierOf(entry) !== 'routine')
   const spans = buildSpans(graph, beganMs)
   const byAuthor = new Map<string, object[]>()
-  for (const span of spans.values()) addToMultimap(byAuthor, span.step.author, encodeSpan(span, spans, beganMs))
+  for (const span of spans.values()) byAuthor.getOrInsert(span.step.author, []).push(encodeSpan(span, spans, beganMs))
   const resourceSpans = [...byAuthor].map(([author, encoded]) => ({
     resource: { attributes: encodeAttributes({ 'service.name': author }) },
     scopeSpans: [{ scope: { name: 'kabuki' }, spans: encoded }]
@@ -75,7 +75,7 @@ function buildSpans(graph: ReadonlyMap<ChainRecord, GraphStep>, beganMs: number)
 
 function newSpan(step: GraphStep, parent: Span | undefined, beganMs: number): Span {
   const { atUs, clusterMs, entry } = step.record
-  const hash = hexOf(sha256(`${beganMs} ${atUs} ${entry.type === 'write' ? entry.revision : entry.id}`))
+  const hash = sha256(`${beganMs} ${atUs} ${entry.type === 'write' ? entry.revision : entry.id}`).toHex()
   // An API server may record a write just after another one has recorded its effect.
   const startUs = Math.max(atUs, parent?.startUs ?? 0)
   const traceId = parent?.traceId ?? hash.slice(0, traceIdLength)

@@ -135,8 +135,7 @@ export class FaultImpactTracker {
   }
 
   #hasOtherCause(sentence: Sentence, id: string, faultUs: number): boolean {
-    const steps = this.#stepsCache.get(sentence) ?? stepsBehind(this.history, sentence)
-    this.#stepsCache.set(sentence, steps)
+    const steps = this.#stepsCache.getOrInsertComputed(sentence, () => stepsBehind(this.history, sentence))
     const faults = steps.filter(({ type }) => type === 'fault')
     if (faults.length > 0) return faults.every(({ fault, atUs }) => fault !== id || atUs !== faultUs)
     const isFromOutside = ({ type, address }: Step): boolean => type === 'write' && address === undefined

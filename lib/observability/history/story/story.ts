@@ -26,8 +26,7 @@ const progressByIndex = new WeakMap<History, Progress>()
 /** Returns the sentences, oldest first. They reach back further than the cluster's states do. */
 export function storyOf(history: ClusterHistory): readonly Sentence[] {
   const causes = history.causes.at()
-  const progress = progressByIndex.get(causes) ?? { sentences: new SentenceList(), count: 0 }
-  progressByIndex.set(causes, progress)
+  const progress = progressByIndex.getOrInsertComputed(causes, () => ({ sentences: new SentenceList(), count: 0 }))
   const context = new StoryContext(history)
   for (const record of causes.records(progress.count)) {
     const statement = tell(record, context)

@@ -1,6 +1,5 @@
 // Finds the objects that are waiting because of an origin or its consequences, and groups those that wait alike.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
 import { commonNodeOf, describeObjects, withoutDetails } from './alike.js'
 import type { ClusterView } from './availability.js'
 import { type CauseSource, recordsIn } from './lookup.js'
@@ -32,7 +31,7 @@ export function findCausedWaits(
     // A need, such as `The pod stays Pending`, has no cause of its own. The obstacle of its component has.
     const relevant = waits.filter(wait => caused.some(({ component }) => component === wait.component))
     const text = [...new Set(relevant.map(wait => wait.text))].join(' ')
-    addToMultimap(groups, `${parseObjectName(object).kind} ${withoutDetails(history, text)}`, { object, text })
+    groups.getOrInsert(`${parseObjectName(object).kind} ${withoutDetails(history, text)}`, []).push({ object, text })
   }
   return [...groups.values()].map(members => {
     const objects = members.map(({ object }) => object)

@@ -19,7 +19,7 @@ const byPosition = (a: ChainRecord, b: ChainRecord): number => a.position - b.po
 
 function stopsPartOf(span: FaultSpan, name: string): boolean {
   if (!isMachine(name)) return stops(span, name)
-  return [...span.targets].some(target => machineOf(target) === name && stops(span, target))
+  return span.targets.values().some(target => machineOf(target) === name && stops(span, target))
 }
 
 /** A link fault has two ends. It is aimed at the machines that have the most of its links. */

@@ -1,6 +1,5 @@
 // Finds when a component started and exited, from the entries of its supervisor.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
 import type { ComponentEntry } from '../../../runtime/trace/index.js'
 import type { Recorded } from './history.js'
 
@@ -13,7 +12,7 @@ export class ComponentLives {
   readonly #events = new Map<string, LifeEvent[]>()
 
   add(event: LifeEvent): void {
-    if (isExit(event) || isStart(event)) addToMultimap(this.#events, event.entry.component, event)
+    if (isExit(event) || isStart(event)) this.#events.getOrInsert(event.entry.component, []).push(event)
   }
 
   get addresses(): string[] {

@@ -1,6 +1,6 @@
 // Follows recorded causes forwards. A change is a consequence of an origin exactly if its chain leads to that origin.
 
-import { addToMultimap, Heap } from '../../../runtime/std/index.js'
+import { Heap } from '../../../runtime/std/index.js'
 import { isVague } from './alike.js'
 import { findDirectCauses, isFault, isWorthTelling } from './direct-causes.js'
 import { type Change, type History, isWrite } from './history.js'
@@ -60,13 +60,13 @@ function linkAllChanges(source: CauseSource) {
     for (const change of source.history.changesOf(object)) {
       const causes = findDirectCauses(source, change).causes.map(({ record }) => record)
       causesOf.set(change, causes)
-      for (const cause of causes) addToMultimap(effectsOf, cause, change)
+      for (const cause of causes) effectsOf.getOrInsert(cause, []).push(change)
     }
   return { causesOf, effectsOf }
 }
 
 const latestOf = (consequences: readonly Consequence[]): Consequence | undefined =>
-  [...consequences].sort((a, b) => b.record.position - a.record.position)[0]
+  consequences.toSorted((a, b) => b.record.position - a.record.position)[0]
 
 /** A deletion without a grace period takes two writes, and others may have reacted to either. */
 function earlierWritesOfRequest(history: History, record: ChainRecord): ChainRecord[] {

@@ -71,7 +71,7 @@ function fitTree(origins: readonly Effect[], width: number, room: number): strin
 /** The writes to the main kinds come first, and among those the larger and the earlier groups. */
 function rank(effects: readonly Effect[]): Effect[] {
   const isMain = ({ objects }: Effect): boolean => mainKinds.has(parseObjectName(objects[0] ?? '').kind)
-  return [...effects].sort(
+  return effects.toSorted(
     (a, b) => Number(isMain(b)) - Number(isMain(a)) || b.objects.length - a.objects.length || a.timeMs - b.timeMs
   )
 }
@@ -115,7 +115,7 @@ function formatWaits(waits: readonly CausedWait[], width: number, room: number):
   if (waits.length === 0) return []
   const lines: string[] = []
   let omitted = 0
-  for (const { text, objects } of [...waits].sort((a, b) => b.objects.length - a.objects.length)) {
+  for (const { text, objects } of waits.toSorted((a, b) => b.objects.length - a.objects.length)) {
     const own = wrap(text, width - 4).map((line, index) => (index === 0 ? `  ${line}` : `    ${line}`))
     if (lines.length + own.length < room) lines.push(...own)
     else omitted += objects.length

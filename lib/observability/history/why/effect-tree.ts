@@ -3,7 +3,6 @@
 // A change joins an alike sibling, or else an alike ancestor. So a loop, such as the rounds of a rollout, appears once,
 // and the size of the tree does not depend on the number of pods.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
 import { describeAlike, isVague, likenessOf } from './alike.js'
 import type { Consequence } from './consequences.js'
 import { isFault } from './direct-causes.js'
@@ -70,7 +69,7 @@ function gatherEchoes(history: History, group: Group): Map<string, Group> {
   for (const child of group.children.values()) {
     const below = gatherEchoes(history, child)
     const isEcho = child.children.size === 0 && isVague(history, child.members[0]?.record as Change)
-    for (const echo of isEcho ? [child] : below.values()) addToMultimap(found, echo.likeness, echo)
+    for (const echo of isEcho ? [child] : below.values()) found.getOrInsert(echo.likeness, []).push(echo)
   }
   const echoes = new Map<string, Group>()
   for (const [likeness, alike] of found) {

@@ -61,7 +61,7 @@ export const lastChangesOfObject = (history: History, object: string): Change[] 
 
 export function explain(history: History, object: string, options: ExplainOptions): Explanation {
   const view = { history, cachesOf: () => undefined, ...options }
-  const component = [...leaderSubjects].find(([, subject]) => subject === object)?.[0]
+  const component = leaderSubjects.entries().find(([, subject]) => subject === object)?.[0]
   // A Lease is named in full, because the question was about its component.
   if (component !== undefined) {
     const changes = (options.all === true ? leadershipChangesOf : lastLeadershipChanges)(history, object)

@@ -1,6 +1,5 @@
 // Indexes the records of a cluster's history. Any record may be missing, because the history is bounded.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
 import type {
   DecisionEntry,
   HistoryEntry,
@@ -179,7 +178,7 @@ export class History {
       const decision = decisionOfRestore(restore, { first, before, after, undone }, timelines.lostRevision)
       if (decision === undefined) continue
       this.#add(decision)
-      addToMultimap(this.#restoreDecisions, restore.position, decision)
+      this.#restoreDecisions.getOrInsert(restore.position, []).push(decision)
     }
   }
 
@@ -188,13 +187,13 @@ export class History {
     switch (entry.type) {
       case 'write':
         this.timelines.add(recorded as Write)
-        return addToMultimap(this.#changes, entry.object, recorded as Write)
+        return void this.#changes.getOrInsert(entry.object, []).push(recorded as Write)
       case 'decision':
         this.#decisions.set(entry.id, recorded as Decision)
-        return addToMultimap(this.#changes, entry.object, recorded as Decision)
+        return void this.#changes.getOrInsert(entry.object, []).push(recorded as Decision)
       case 'hold':
         if (entry.object === '') return void this.#holderStarts.set(entry.holder, recorded.position)
-        return addToMultimap(this.#holds, entry.object, recorded as Recorded<HoldEntry>)
+        return void this.#holds.getOrInsert(entry.object, []).push(recorded as Recorded<HoldEntry>)
       case 'fault':
         return this.faults.add({ ...recorded, entry })
       case 'restore':
@@ -204,9 +203,9 @@ export class History {
       case 'hit':
         return this.faults.addHit(entry.id, entry.client, recorded.position)
       case 'stall':
-        return addToMultimap(this.#stalls, entry.client, { ...recorded, entry })
+        return void this.#stalls.getOrInsert(entry.client, []).push({ ...recorded, entry })
       case 'drop':
-        return addToMultimap(this.#drops, `${recorded.address}>${entry.to}`, recorded.clusterMs)
+        return void this.#drops.getOrInsert(`${recorded.address}>${entry.to}`, []).push(recorded.clusterMs)
     }
   }
 }

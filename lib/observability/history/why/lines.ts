@@ -24,7 +24,7 @@ export function describeLine(history: History, { entry, position }: Hold): strin
   const ahead = history.linesOf(entry.holder).filter(isAhead)
   const objects = new Set(ahead.map(other => other.entry.object))
   if (objects.size === 0) return ''
-  const arePods = [...objects].every(object => parseObjectName(object).kind === 'Pod')
+  const arePods = objects.values().every(object => parseObjectName(object).kind === 'Pod')
   return `, and ${formatCount(objects.size, arePods ? 'pod' : 'object')} ${objects.size === 1 ? 'is' : 'are'} ahead`
 }
 

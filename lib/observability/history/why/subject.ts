@@ -55,8 +55,8 @@ function objectsOfKind(history: History, kind: string, part: string): (ObjectNam
   for (const object of history.objects()) {
     if (!object.includes(part) && !object.includes(lowerCasePart)) continue
     const groupKind = object.slice(0, object.indexOf('/'))
-    if (!matches.has(groupKind)) matches.set(groupKind, spellingsOf(history, object).includes(kind))
-    if (matches.get(groupKind) === true) found.push({ ...parseObjectName(object), object })
+    const isMatch = matches.getOrInsertComputed(groupKind, () => spellingsOf(history, object).includes(kind))
+    if (isMatch) found.push({ ...parseObjectName(object), object })
   }
   return found
 }

@@ -83,7 +83,7 @@ export function formatExplanation(explanation: Explanation, options: FormatOptio
   }))
   const shown = new Set(steps)
   let lineCount = steps.reduce((sum, { lines }) => sum + lines.length, heading.length + waitingLines.length)
-  for (const step of [...steps].sort((a, b) => a.rank - b.rank).slice(0, -1)) {
+  for (const step of steps.toSorted((a, b) => a.rank - b.rank).slice(0, -1)) {
     if (isComplete === true || lineCount <= (shown.size === steps.length ? linesMax : linesMax - 1)) break
     shown.delete(step)
     lineCount -= step.lines.length

@@ -127,9 +127,7 @@ function rulesOn({ history }: ClusterView, object: string, client: string): Wait
 
 /** Returns what the API server has refused since a node was cordoned, for the pods that are still on it. */
 function refusedEvictions({ history }: ClusterView, node: string, subject: string): Waiting[] {
-  const cordon = [...history.lineage(history.lastWriteOf(node))].find(({ entry }) =>
-    entry.changes.includes('unschedulable')
-  )
+  const cordon = history.lineage(history.lastWriteOf(node)).find(({ entry }) => entry.changes.includes('unschedulable'))
   const isRefusal = (change: Change): boolean =>
     !isWrite(change) && actorOf(change.address) === 'apiserver' && change.position > (cordon?.position ?? -1)
   const found: Waiting[] = []

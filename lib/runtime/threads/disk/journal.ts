@@ -16,7 +16,7 @@ import {
   type JournalMark,
   type JournalSegment
 } from '../../actor/index.js'
-import { needsSync, replaceFile, syncPathBlocking } from '../../platform/index.js'
+import { needsSync, openFile, replaceFile, syncPathBlocking } from '../../platform/index.js'
 import { throwIfFailing, throwIfFull } from './disk-faults.js'
 import { JournalMarkFile, readMark } from './journal-synced-position-file.js'
 import { readLargeFile } from './read-large-file.js'
@@ -196,20 +196,16 @@ export class Journal {
     checkChunkSize(length)
     const file = this.#fileOf(name)
     if (!fs.existsSync(file)) return null
-    const descriptor = fs.openSync(file, 'r')
-    try {
-      const fileBytes = fs.fstatSync(descriptor).size
-      const bytes = new Uint8Array(Math.max(0, Math.min(length, fileBytes - offset)))
-      let read = 0
-      while (read < bytes.length) {
-        const count = fs.readSync(descriptor, bytes, read, bytes.length - read, offset + read)
-        if (count === 0) throw new Error(`${name} became shorter while it was read`)
-        read += count
-      }
-      return { bytes, fileBytes }
-    } finally {
-      fs.closeSync(descriptor)
+    using opened = openFile(file, 'r')
+    const fileBytes = fs.fstatSync(opened.fd).size
+    const bytes = new Uint8Array(Math.max(0, Math.min(length, fileBytes - offset)))
+    let read = 0
+    while (read < bytes.length) {
+      const count = fs.readSync(opened.fd, bytes, read, bytes.length - read, offset + read)
+      if (count === 0) throw new Error(`${name} became shorter while it was read`)
+      read += count
     }
+    return { bytes, fileBytes }
   }
 
   /** Writes atomically: after a crash, the file is either complete or as it was before. */

@@ -107,13 +107,12 @@ export class FaultyWires {
   }
 
   #delayQueueOf(linkKey: string): DelayQueue<() => void> {
-    const existing = this.#delayQueues.get(linkKey)
-    if (existing !== undefined) return existing
-    const queue = new DelayQueue<() => void>(arrive => {
-      arrive()
-      if (queue.empty && this.#delayQueues.get(linkKey) === queue) this.#delayQueues.delete(linkKey)
-    }, this.#events)
-    this.#delayQueues.set(linkKey, queue)
-    return queue
+    return this.#delayQueues.getOrInsertComputed(linkKey, () => {
+      const queue = new DelayQueue<() => void>(arrive => {
+        arrive()
+        if (queue.empty && this.#delayQueues.get(linkKey) === queue) this.#delayQueues.delete(linkKey)
+      }, this.#events)
+      return queue
+    })
   }
 }

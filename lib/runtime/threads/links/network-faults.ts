@@ -42,12 +42,11 @@ const linksCache = new WeakMap<NetworkFaults, ReadonlyMap<string, LinkCondition>
 
 /** The links that have a fault, by `from>to`. */
 export function linkConditionsOf(faults: NetworkFaults): ReadonlyMap<string, LinkCondition> {
-  const cached = linksCache.get(faults)
-  if (cached !== undefined) return cached
-  const links = new Map<string, LinkCondition>(Object.entries(faults.noise ?? {}))
-  for (const [linkKey, delayMs] of Object.entries(faults.slowMs))
-    if (delayMs > 0) links.set(linkKey, { ...links.get(linkKey), delayMs })
-  for (const linkKey of faults.cut) links.set(linkKey, { ...links.get(linkKey), cut: true })
-  linksCache.set(faults, links)
-  return links
+  return linksCache.getOrInsertComputed(faults, () => {
+    const links = new Map<string, LinkCondition>(Object.entries(faults.noise ?? {}))
+    for (const [linkKey, delayMs] of Object.entries(faults.slowMs))
+      if (delayMs > 0) links.set(linkKey, { ...links.get(linkKey), delayMs })
+    for (const linkKey of faults.cut) links.set(linkKey, { ...links.get(linkKey), cut: true })
+    return links
+  })
 }

@@ -155,7 +155,7 @@ export class ThreadNetwork implements LinkEvents {
     for (const address of routedAddresses) {
       this.#routes.delete(address)
       // Hold messages for the actor's next incarnation until the loss of the previous one has been reported.
-      if (!this.#awaitingRoute.has(address)) this.#awaitingRoute.set(address, [])
+      this.#awaitingRoute.getOrInsert(address, [])
     }
     const reportLost = (addresses: readonly string[], reason: string): void => {
       const lost = [...new Set([...routedAddresses, ...addresses])]
@@ -234,8 +234,7 @@ export class ThreadNetwork implements LinkEvents {
   #waitForLink(peer: number): Promise<void> | undefined {
     if (this.#links.has(peer) || this.#closedPeers.has(peer)) return undefined
     return new Promise(resolve => {
-      const waiting = this.#linkWaiters.get(peer) ?? []
-      this.#linkWaiters.set(peer, [...waiting, resolve])
+      this.#linkWaiters.getOrInsert(peer, []).push(resolve)
     })
   }
 }

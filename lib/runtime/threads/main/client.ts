@@ -28,10 +28,7 @@ export function prepareClientFlow<V>(
 ): { envelope: Envelope; outcome: Promise<V> } {
   if (!dispatcher.isRunning(clientAddress))
     dispatcher.start(clientAddress, client as unknown as AnyActor, undefined, undefined)
-  let settle: (value: V) => void
-  const outcome = new Promise<V>(resolve => {
-    settle = resolve
-  })
+  const { promise: outcome, resolve: settle } = Promise.withResolvers<V>()
   function* flow(): Flow<void> {
     settle(yield* work())
   }

@@ -53,7 +53,7 @@ export class ThreadRegistry {
   }
 
   hasNoPower({ paused, actors }: ThreadHandle): boolean {
-    return paused && actors.size > 0 && [...actors.keys()].every(actor => this.#poweredOff.has(actor))
+    return paused && actors.size > 0 && actors.keys().every(actor => this.#poweredOff.has(actor))
   }
 
   threadsOf(machine: string): string[] {
@@ -128,8 +128,8 @@ export class ThreadRegistry {
   }
 
   #recordExit(actor: string, address: string): void {
-    const ended = this.#ended.get(actor) ?? new Set()
-    this.#ended.set(actor, ended.add(address))
+    const ended = this.#ended.getOrInsertComputed(actor, () => new Set())
+    ended.add(address)
     if (ended.size <= endedPerKindMax) return
     const oldest = ended.values().next().value as string
     ended.delete(oldest)

@@ -396,7 +396,7 @@ function createInFlightMessage(
 function fairShare(demands: readonly number[], total: number): number {
   let remaining = total
   let others = demands.length
-  for (const demand of [...demands].sort((a, b) => a - b)) {
+  for (const demand of demands.toSorted((a, b) => a - b)) {
     if (demand * others > remaining) break
     remaining -= demand
     others--

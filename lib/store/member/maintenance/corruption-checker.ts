@@ -80,7 +80,7 @@ export function findCorruptMembers(hashes: ReadonlyMap<string, number>, members:
   const counts = new Map<number, number>()
   for (const hash of hashes.values()) counts.set(hash, (counts.get(hash) ?? 0) + 1)
   if (counts.size < 2) return []
-  const [majorityHash] = [...counts].find(([, count]) => 2 * count > members) ?? []
+  const [majorityHash] = counts.entries().find(([, count]) => 2 * count > members) ?? []
   return majorityHash === undefined
     ? ['']
     : [...hashes].filter(([, hash]) => hash !== majorityHash).map(([member]) => member)

@@ -1,7 +1,6 @@
 // Runs the oracles on a recorded run. The symptoms of one step are combined into an anomaly. Its first symptom is the
 // one that is closest to the root cause.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
 import { differencesOf, mayReplace, withoutReferenceErrors } from './differences-from-reference.js'
 import { normalizeRun, type Reference } from './fault-free-reference.js'
 import type { NormalizedRun } from './normalized-run.js'
@@ -81,9 +80,10 @@ function runOracles(reference: Reference, run: RecordedRun, control: RecordedRun
       const symptoms = [...(step.isUnseen ? [] : oraclesFor(context)), ...everyStepOracles]
         .flatMap(oracle => oracle(context))
         .sort(byRank)
-      const byNoteReason = new Map<string | undefined, Symptom[]>()
-      for (const symptom of symptoms)
-        addToMultimap(byNoteReason, inheritedNoteReason(symptom, symptoms[0] as Symptom) ?? symptom.excuse, symptom)
+      const byNoteReason = Map.groupBy(
+        symptoms,
+        symptom => inheritedNoteReason(symptom, symptoms[0] as Symptom) ?? symptom.excuse
+      )
       const problems = byNoteReason.get(undefined)
       // If the step has a real problem, drop the symptoms that are only notes. They are most likely its consequences.
       const groups = problems === undefined ? [...byNoteReason.values()] : splitByCrash(problems)

@@ -1,7 +1,6 @@
 // Finds what keeps changing while the operator makes no progress, such as a counter or a condition that flips. Like a
 // timestamp, its value only reflects how long a run took.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
 import type { NormalizedRun } from './normalized-run.js'
 import { changedFieldsOf, isProgressField, wholeListOf } from './normalized-state.js'
 import type { RecordedStep, StoreChange } from './recorded-run.js'
@@ -23,15 +22,15 @@ function changingIn(
 ): string[] {
   const polls = new Map<number, StoreChange[]>()
   for (const change of changes)
-    if (normalized.lifetimeOf(change.object) !== undefined) addToMultimap(polls, change.polledMs, change)
+    if (normalized.lifetimeOf(change.object) !== undefined) polls.getOrInsert(change.polledMs, []).push(change)
   const seen = new Set<string>()
   const repeats = new Map<string, number[]>()
   const changing = new Set<string>()
   for (const [polledMs, polled] of polls) {
     const events = eventsOf(normalized, polled)
-    for (const [field, event] of events) if (seen.has(event)) addToMultimap(repeats, field, polledMs)
+    for (const [field, event] of events) if (seen.has(event)) repeats.getOrInsert(field, []).push(polledMs)
     const isProgress =
-      [...events.values()].some(event => !seen.has(event)) || polled.some(change => mayBeRollout(normalized, change))
+      events.values().some(event => !seen.has(event)) || polled.some(change => mayBeRollout(normalized, change))
     if (isProgress && polledMs < overdueAtMs) repeats.clear()
     for (const event of events.values()) seen.add(event)
     for (const [field, times] of repeats)
@@ -53,8 +52,7 @@ function eventsOf(normalized: NormalizedRun, changes: readonly StoreChange[]): M
     if (change.type === 'created') events.set(key, key)
     if (change.type !== 'updated' || normalized.requestAtRevision(change.revision) === undefined) continue
     for (const { path, before, after } of changedFieldsOf(change, text => normalized.names.normalizeText(text, uids))) {
-      const values = valuesByField.get(`${key} ${path}`) ?? [before]
-      valuesByField.set(`${key} ${path}`, values)
+      const values = valuesByField.getOrInsertComputed(`${key} ${path}`, () => [before])
       values.push(after)
       const field = `${key} ${wholeListOf(path)}`
       // A value that one reconcile sets and takes back is not visible at rest.

@@ -3,7 +3,6 @@
 // Values that differ between these runs are masked. A missing object is never masked: a run that was cut short or hit a
 // bug is an outlier. So is a run with unfinished work, unless no majority agrees on how far the work gets.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
 import { findChangingFields } from './changing-fields.js'
 import { emptyNormalizationRules, type NormalizationRules, NormalizedRun } from './normalized-run.js'
 import { isProgressField, type NormalizedState } from './normalized-state.js'
@@ -165,7 +164,7 @@ export function stateFingerprint(
 function groupByStep(normalizedRuns: readonly NormalizedRun[]): Map<string, Omit<StepSample, 'state'>[]> {
   const steps = new Map<string, Omit<StepSample, 'state'>[]>()
   for (const normalized of normalizedRuns)
-    for (const step of normalized.run.steps) addToMultimap(steps, step.name, { normalized, step })
+    for (const step of normalized.run.steps) steps.getOrInsert(step.name, []).push({ normalized, step })
   return steps
 }
 
@@ -218,11 +217,9 @@ function factsOf(normalizedRuns: readonly NormalizedRun[], level: Agreement): Ma
       const facts = [...state].map(([key, { objects }]) => `${objects.length} of ${key}`)
       if (level !== 'objects') facts.push(...progressOf(state).map(String))
       if (level === 'effects') facts.push(...absentFields, ...sideEffectFacts(normalized, step))
-      addToMultimap(
-        factsByRun,
-        normalized,
-        [name, step.isAtRest, step.refusal === undefined, ...new Set(facts.sort())].join('\n')
-      )
+      factsByRun
+        .getOrInsert(normalized, [])
+        .push([name, step.isAtRest, step.refusal === undefined, ...new Set(facts.sort())].join('\n'))
     })
   }
   return factsByRun
@@ -273,7 +270,7 @@ function masksOf(
     const values = new Map<string, string[]>()
     for (const { state } of samples)
       for (const [key, { fields }] of state)
-        for (const [path, value] of fields) addToMultimap(values, `${key} ${path}`, value)
+        for (const [path, value] of fields) values.getOrInsert(`${key} ${path}`, []).push(value)
     for (const [field, all] of values) if (new Set(all).size > 1) maskedFields.add(field)
     const optional = new Set([...values].filter(([, all]) => all.length < samples.length).map(([field]) => field))
     for (const [field] of samples.flatMap(({ state }) => progressOf(state)))

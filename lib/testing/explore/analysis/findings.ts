@@ -1,7 +1,7 @@
 // Merges anomalies into findings, one for each symptom. A race in the operator causes anomalies in unrelated plans, so
 // a finding is attributed to a fault only if it reproduces with that fault and rarely or never without it.
 
-import { addToMultimap, definedFieldsOf, firstLines } from '../../../runtime/std/index.js'
+import { definedFieldsOf, firstLines } from '../../../runtime/std/index.js'
 import { type Anomaly, findAnomalies, phaseMatchesReference } from './anomalies.js'
 import type { Reference } from './fault-free-reference.js'
 import type { Plan } from './fault-plan.js'
@@ -132,7 +132,7 @@ function groupBySymptom(observations: readonly Observation[], generalizeId: IdGe
   for (const observation of observations.toSorted((a, b) => rankOf(a.lead) - rankOf(b.lead))) {
     const id = generalizeId(observation.lead.id)
     // An anomaly counts once, even if several siblings have the symptom.
-    if (byId.get(id)?.at(-1)?.anomaly !== observation.anomaly) addToMultimap(byId, id, observation)
+    if (byId.get(id)?.at(-1)?.anomaly !== observation.anomaly) byId.getOrInsert(id, []).push(observation)
   }
   const isSame = (a: Observation[], b: Observation[]): boolean =>
     a.length === b.length && a.every(({ anomaly }) => b.some(other => other.anomaly === anomaly))

@@ -40,7 +40,7 @@ function createGeneralizer(normalized: NormalizedRun): IdGeneralizer {
       const paths = [...fields.keys()].filter(path => !/^\.(status|metadata\.ownerReferences)\b/.test(path))
       families.set(`${objectId}:`, `${kind} ${stem} ${paths}`)
     }
-  const familyIndexes = new Map([...families.values()].map((family, index) => [family, index]))
+  const familyIndexes = new Map(families.values().map((family, index) => [family, index]))
   return originalId => {
     const id = maskOwnerName(originalId)
     const parts = id.split(':')
@@ -102,6 +102,6 @@ function collectUserListItems(normalized: NormalizedRun): Map<string, string> {
 /** Matches strings that can be part of an object name. */
 const itemPattern = /^[a-z0-9][a-z0-9.-]{0,62}$/
 
-const wordPattern = (word: string): RegExp => new RegExp(`(?<=[:/-])${word.replace(/[.*]/g, '\\$&')}(?![a-z0-9])`)
+const wordPattern = (word: string): RegExp => new RegExp(`(?<=[:/-])${RegExp.escape(word)}(?![a-z0-9])`)
 const hasWord = (name: string, word: string): boolean => name.includes(word) && wordPattern(word).test(`-${name}`)
 const longestFirst = (a: string, b: string): number => b.length - a.length

@@ -1,7 +1,7 @@
 // Finds the errors that an operator keeps logging without any fault. Its reference then lacks the work that fails, so
 // a pass would say nothing about that work.
 
-import { addToMultimap, memoizeByObject, truncateToWidth } from '../../../runtime/std/index.js'
+import { memoizeByObject, truncateToWidth } from '../../../runtime/std/index.js'
 import { findingId } from '../../../tools/findings/index.js'
 import { normalizeRun, type Reference } from './fault-free-reference.js'
 import { type Finding, findingWithoutFault } from './findings.js'
@@ -42,7 +42,7 @@ function errorsOf(reference: Reference, run: RecordedRun): Map<string, string[]>
     const message = errorIn(line.slice(0, lineLengthMax))
     if (message === undefined || normalized.isIgnoredByUser(message)) continue
     const words = normalized.names.normalizeName(message.replace(/\/kabuki[^\s/]*/g, '')).match(/\b[a-z]+\b/gi) ?? []
-    addToMultimap(errors, findingId('error', words.join(' ').toLowerCase()), message)
+    errors.getOrInsert(findingId('error', words.join(' ').toLowerCase()), []).push(message)
   }
   return errors
 }

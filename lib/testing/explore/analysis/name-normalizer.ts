@@ -4,7 +4,7 @@
 // still detected.
 
 import { type ApiObject, isMap, nameAlphabet } from '../../../kubernetes/object/index.js'
-import { decodeBase64, decodeUtf8, getOwn, memoizeByObject } from '../../../runtime/std/index.js'
+import { decodeUtf8, getOwn, memoizeByObject } from '../../../runtime/std/index.js'
 import { alphanumericWords, matchWildcards } from './wildcard-patterns.js'
 
 /** Patterns for the random names that an operator generates itself. Each has the form `Kind name`. */
@@ -135,7 +135,7 @@ export class NameNormalizer {
       ...[...(status?.podIPs ?? []), ...(status?.loadBalancer?.ingress ?? [])].map(({ ip }) => ip)
     ]
     for (const address of objectAddresses)
-      if (address) this.#uidsByAddress.set(address, (this.#uidsByAddress.get(address) ?? new Set<string>()).add(uid))
+      if (address) this.#uidsByAddress.getOrInsertComputed(address, () => new Set()).add(uid)
     if (status?.hostIP) this.#hostAddresses.add(status.hostIP)
     if (object.kind === 'Secret' && isMap(data)) for (const form of secretFormsOf(data)) this.#secrets.add(form)
   }
@@ -144,7 +144,7 @@ export class NameNormalizer {
 /** A run is normalized again whenever it has grown, and Secrets can hold whole files. */
 const secretFormsOf = memoizeByObject((data: object): string[] =>
   Object.values(data).flatMap(encoded => {
-    const value = decodeUtf8(decodeBase64(String(encoded))).trim()
+    const value = decodeUtf8(Uint8Array.fromBase64(String(encoded))).trim()
     if (value.length < secretLengthMin) return []
     // A log has a long value line by line, and perhaps inside JSON or a URL.
     const lines = value.split('\n').map(line => line.trim())

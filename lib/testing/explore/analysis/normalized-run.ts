@@ -3,7 +3,7 @@
 
 import type { HistoryEntry } from '../../../kubernetes/apiserver/index.js'
 import { type ApiObject, isCustomResource } from '../../../kubernetes/object/index.js'
-import { addToMultimap, memoizeByObject } from '../../../runtime/std/index.js'
+import { memoizeByObject } from '../../../runtime/std/index.js'
 import { NameNormalizer, type NamePatterns, noNamePatterns } from './name-normalizer.js'
 import { changedFieldsOf, isDerived, type NormalizedState, normalizeState } from './normalized-state.js'
 import { phasesOf, type RecordedRun, type RecordedStep, type RunPhase, type StoreChange } from './recorded-run.js'
@@ -151,7 +151,7 @@ export class NormalizedRun {
     for (const { namespace, name, command = [] } of phase.commands) {
       const text = `exec ${names.normalizeName(namespace)}/${names.normalizeName(name)}: ${names.normalizeText(names.withoutSecrets(command.join(' ')), allUids)}`
       const normalizedText = this.#rules.commands.find(pattern => matchWildcards(pattern, text) !== undefined) ?? text
-      if (!this.#isIgnored(normalizedText)) addToMultimap(pods, normalizedText, name)
+      if (!this.#isIgnored(normalizedText)) pods.getOrInsert(normalizedText, []).push(name)
     }
     return new Map(
       [...pods].map(([text, podNames]) => [

@@ -5,7 +5,7 @@
 // left out, because they add no information and depend on the order of events.
 
 import { type ApiObject, controllerOf, isCustomResource, isMap } from '../../../kubernetes/object/index.js'
-import { addToMultimap, getOwn, tryAtob } from '../../../runtime/std/index.js'
+import { getOwn, tryAtob } from '../../../runtime/std/index.js'
 import type { NameNormalizer } from './name-normalizer.js'
 import type { StoreChange } from './recorded-run.js'
 
@@ -32,7 +32,7 @@ export function normalizeState(
 ): NormalizedState {
   const existingUids = new Set(objects.map(({ metadata }) => metadata.uid ?? ''))
   const byKey = new Map<string, ApiObject[]>()
-  for (const object of objects) if (!isDerived(object, names)) addToMultimap(byKey, names.key(object), object)
+  for (const object of objects) if (!isDerived(object, names)) byKey.getOrInsert(names.key(object), []).push(object)
   const state = new Map<string, ObjectGroup>()
   for (const [key, group] of [...byKey].sort(byFirst)) {
     if (isIgnored?.(key)) continue
@@ -50,7 +50,7 @@ export function normalizeState(
 function mergeFields(all: readonly FlatFields[]): FlatFields {
   if (all.length === 1) return all[0] as FlatFields
   const values = new Map<string, string[]>()
-  for (const fields of all) for (const [path, value] of fields) addToMultimap(values, path, value)
+  for (const fields of all) for (const [path, value] of fields) values.getOrInsert(path, []).push(value)
   return new Map(
     [...values].sort(byFirst).map(([path, pathValues]) => [path, [...new Set(pathValues)].sort().join(' | ')])
   )
@@ -186,7 +186,7 @@ function flattenObject(object: ApiObject, normalize: (text: string) => string): 
     if (new Set(children.map(([path]) => path)).size === children.length)
       return children.flatMap(([path, child]) => walk(child, path))
     const byPath = new Map<string, Field[][]>()
-    for (const [path, child] of children) addToMultimap(byPath, path, walk(child, path))
+    for (const [path, child] of children) byPath.getOrInsert(path, []).push(walk(child, path))
     return [...byPath].flatMap(([path, all]) => {
       const sorted = all.map(fields => [fields.toSorted(byFirst).join(), fields] as const).sort(byFirst)
       return sorted.flatMap(([, fields], index) =>

@@ -96,8 +96,7 @@ export class PermissionTracker {
 
   #recordUse(verb: string, apiGroup: string, resource: string, namespace: string, name: string): void {
     const key = `${verb} ${resource} ${apiGroup}`
-    const use = this.#uses.get(key) ?? { verb, apiGroup, resource, targets: new Map() }
-    this.#uses.set(key, use)
+    const use = this.#uses.getOrInsertComputed(key, () => ({ verb, apiGroup, resource, targets: new Map() }))
     if (use.targets.size < targetsMax) use.targets.set(`${namespace}/${name}`, { namespace, name })
   }
 
@@ -144,9 +143,7 @@ function isInScope({ targets }: PermissionUse, namespace: string | undefined, na
   const matchesName = (name: string): boolean => names.length === 0 || name === '*' || names.includes(name)
   return (
     targets.size >= targetsMax ||
-    [...targets.values()].some(
-      target => (namespace ?? target.namespace) === target.namespace && matchesName(target.name)
-    )
+    targets.values().some(target => (namespace ?? target.namespace) === target.namespace && matchesName(target.name))
   )
 }
 

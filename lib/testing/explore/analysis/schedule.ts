@@ -4,7 +4,6 @@
 // fields that every tick changes.
 
 import { type ApiObject, parseTime } from '../../../kubernetes/object/index.js'
-import { addToMultimap } from '../../../runtime/std/index.js'
 import { NameNormalizer, noNamePatterns } from './name-normalizer.js'
 import { changedFieldsOf, wholeListOf } from './normalized-state.js'
 import type { RecordedRun, RunPhase, StoreChange } from './recorded-run.js'
@@ -62,7 +61,7 @@ export function findSchedule({ steps }: RecordedRun, ticksMin: number): Schedule
   )
   const created = new Map<string, StoreChange[]>()
   for (const change of changes)
-    if (change.type === 'created') addToMultimap(created, scheduleKeyOf(names.key(change.object)), change)
+    if (change.type === 'created') created.getOrInsert(scheduleKeyOf(names.key(change.object)), []).push(change)
   const ticksOf = (group: readonly StoreChange[]): ApiObject[][] => groupByTick(group.map(({ object }) => object))
   // An object that is recreated under the same name is more likely a bug.
   const recurring = [...created].filter(([key, group]) => key.includes('*') && ticksOf(group).length >= ticksMin - 1)

@@ -1,7 +1,7 @@
 // Finds the bugs that one phase of a run shows by itself, without a comparison. The user's steps, the edits of
 // `--fields` and upgrades all get these checks.
 
-import { addToMultimap, firstNames } from '../../../runtime/std/index.js'
+import { firstNames } from '../../../runtime/std/index.js'
 import type { Reference } from './fault-free-reference.js'
 import type { NormalizedRun } from './normalized-run.js'
 import { describeFailingRequest } from './offending-write.js'
@@ -51,7 +51,7 @@ const findWriteLoops: DefectCheck = (normalized, { changes, ms }) => {
   const writes = new Map<string, string[]>()
   for (const change of changes) {
     const write = normalized.unignoredWriteOf(change)
-    if (write !== undefined) addToMultimap(writes, normalized.formatRequest(write), write.name)
+    if (write !== undefined) writes.getOrInsert(normalized.formatRequest(write), []).push(write.name)
   }
   return [...writes].flatMap(([write, names]) => {
     if (names.length / new Set(names).size < Math.max(loopWritesMin, (loopWritesPerSecondMin * ms) / 1_000)) return []
@@ -86,8 +86,6 @@ export const findDefects: DefectCheck = (normalized, phase) =>
 export function findNewDefects({ steps }: Reference, normalized: NormalizedRun, phase: RunPhase): Symptom[] {
   const bugsIn: DefectCheck = (...args) => findDefects(...args).filter(({ excuse }) => excuse === undefined)
   const isKnown = ({ id }: Symptom): boolean =>
-    [...steps.values()].some(({ samples: [first] }) =>
-      bugsIn(first.normalized, first.step).some(other => other.id === id)
-    )
+    steps.values().some(({ samples: [first] }) => bugsIn(first.normalized, first.step).some(other => other.id === id))
   return bugsIn(normalized, phase).filter(defect => !isKnown(defect))
 }

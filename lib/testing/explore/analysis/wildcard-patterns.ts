@@ -22,8 +22,7 @@ export function learnWildcardPatterns(runs: readonly (readonly string[])[]): str
     for (const text of texts) {
       const pattern = text.replace(alphanumericWords, maskIfRandom)
       if (pattern === text) continue
-      const matchesByRun = matchesByPattern.get(pattern) ?? runs.map((): string[] => [])
-      matchesByPattern.set(pattern, matchesByRun)
+      const matchesByRun = matchesByPattern.getOrInsertComputed(pattern, () => runs.map((): string[] => []))
       matchesByRun[runs.indexOf(texts)]?.push(text)
     }
   const areDisjoint = (a: string[], b: string[]): boolean =>

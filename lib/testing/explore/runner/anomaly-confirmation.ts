@@ -165,10 +165,9 @@ export class AnomalyConfirmer {
    * as it does when the step is omitted.
    */
   #runWithoutStep(step: string): Promise<RecordedRun> {
-    const run =
-      this.#omitted.get(step) ?? this.#runner.run(() => ({ omitted: step, patienceMs: this.#runner.shortTimeoutMs }))
-    this.#omitted.set(step, run)
-    return run
+    return this.#omitted.getOrInsertComputed(step, () =>
+      this.#runner.run(() => ({ omitted: step, patienceMs: this.#runner.shortTimeoutMs }))
+    )
   }
 
   /**

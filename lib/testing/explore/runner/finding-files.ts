@@ -4,7 +4,7 @@
 
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
-import { hexOf, sha256, toPrintable } from '../../../runtime/std/index.js'
+import { sha256, toPrintable } from '../../../runtime/std/index.js'
 import { writePrivateFile } from '../../../tools/findings/node/index.js'
 import { buildFindingTrace, type Finding, redactedLogOf } from '../analysis/index.js'
 
@@ -16,7 +16,7 @@ export function writeFindingFiles(
   finding: Finding,
   onFailure: (text: string) => void
 ): { log?: string; trace?: string; steps?: string } {
-  const name = join(folder, `${finding.oracle}-${hexOf(sha256(finding.id)).slice(0, hashLength)}`)
+  const name = join(folder, `${finding.oracle}-${sha256(finding.id).toHex().slice(0, hashLength)}`)
   const [log, trace] = [`${name}.log`, `${name}.trace`]
   try {
     const reason = writePrivateFile(log, formatLog(finding))

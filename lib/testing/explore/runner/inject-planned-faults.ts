@@ -244,7 +244,7 @@ function targetsBesideLocks({ recorder }: StepRunner): { readonly resource: stri
 function revisionOf({ revisions, recorder }: StepRunner, { asOf, resource }: Plan): number {
   const before = revisions.get(asOf?.step ?? '') ?? 0
   if (asOf?.moment === 'before') return before
-  const end = [...revisions.values()].find(revision => revision > before) ?? recorder.revision
+  const end = revisions.values().find(revision => revision > before) ?? recorder.revision
   const stepWrites = recorder.history.filter(
     entry => entry.user === stepsUser && qualifiedResourceOf(entry) === resource
   )

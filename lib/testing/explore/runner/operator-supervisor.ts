@@ -85,7 +85,7 @@ export class OperatorSupervisor {
   async start(program = this.leader): Promise<void> {
     const isFirst = this.#programs.size === 0
     await this.expectWatches(this.#watched, isFirst ? 0 : warmUpMs)
-    if ([...this.#programs.keys()].every(({ pid }) => pid === undefined)) await this.#recorder.freeLeaderLocks()
+    if (this.#programs.keys().every(({ pid }) => pid === undefined)) await this.#recorder.freeLeaderLocks()
     if (!this.#programs.has(program)) this.clearLog(program)
     this.leader = program
     this.#startedAt = this.#recorder.operatorRequests.length

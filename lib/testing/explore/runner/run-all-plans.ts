@@ -200,8 +200,7 @@ export class Search implements TrialRunner {
   async ruleOutTime({ steps, patienceMs }: RecordedRun): Promise<void> {
     const { name = '', silenceMs = 0 } = steps.at(-1) ?? {}
     if (!this.#checksLateWrites || silenceMs <= this.shortTimeoutMs) return
-    if (!this.#longControls.has(name)) this.#longControls.set(name, this.#waitForLateWrites(name, patienceMs))
-    await this.#longControls.get(name)
+    await this.#longControls.getOrInsertComputed(name, () => this.#waitForLateWrites(name, patienceMs))
     this.#signal.throwIfAborted()
   }
 

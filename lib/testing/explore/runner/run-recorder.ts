@@ -186,7 +186,7 @@ export class RunRecord {
 
   recordViolations(unmet: readonly Violation[], step = this.step.name): void {
     for (const violation of [...this.#recorder.checker.violations, ...unmet])
-      if (!this.#violations.has(violation.guarantee)) this.#violations.set(violation.guarantee, { ...violation, step })
+      this.#violations.getOrInsert(violation.guarantee, { ...violation, step })
   }
 
   endStep(

@@ -45,8 +45,7 @@ export function diagnose(observations: Observations): Diagnosis {
   const causes = new Map<string, { readonly cause: Cause; readonly calls: FailedServiceCall[] }>()
   const callsOf = (cause: Cause): FailedServiceCall[] => {
     const key = `${cause.id} ${cause.subject}`
-    const known = causes.get(key) ?? { cause, calls: [] }
-    causes.set(key, known)
+    const known = causes.getOrInsert(key, { cause, calls: [] })
     return known.calls
   }
   const ofIncidents = incidents.flatMap(incident => {

@@ -18,8 +18,7 @@ export class FollowedObjects {
   }
 
   satisfy(condition: ExperimentCondition): boolean {
-    const passingCount = this.#passingCounts.get(condition) ?? countPassing(condition, this.list())
-    this.#passingCounts.set(condition, passingCount)
+    const passingCount = this.#passingCounts.getOrInsertComputed(condition, () => countPassing(condition, this.list()))
     return holdsWith(condition, passingCount, this.#objects.size)
   }
 

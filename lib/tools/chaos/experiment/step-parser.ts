@@ -214,7 +214,7 @@ const awaitedSections = new Map(
 )
 
 function readTrafficWait(fields: ConfigReader, sections: readonly string[], withinMs: number): StepAction {
-  const [name, section] = [...awaitedSections].find(([key]) => fields.names.includes(key)) as [string, string]
+  const [name, section] = awaitedSections.entries().find(([key]) => fields.names.includes(key)) as [string, string]
   if (!sections.includes(section)) fields.fault(name, `needs the field \`${section}\`, and this experiment has none`)
   if (name === 'failover' ? fields.raw(name) !== true : !fields.has(name))
     fields.fault(name, name === 'failover' ? 'must be true' : 'has no value')

@@ -53,7 +53,7 @@ export class LogCollector {
           ({ ino }) => parts.has(ino) || parts.set(ino, part),
           () => undefined
         )
-      const texts = await Promise.all([...parts.values()].map(part => fs.readFile(part, 'utf8').catch(() => '')))
+      const texts = await Promise.all(parts.values().map(part => fs.readFile(part, 'utf8').catch(() => '')))
       const name = path.basename(file).split('_', 2).join('-')
       yield { podUid: path.basename(path.resolve(file, '../..')), name, text: formatLines(texts.join('')) }
     }
@@ -77,7 +77,7 @@ export class LogCollector {
   }
 
   async #scan(): Promise<void> {
-    const found = new Set([...this.#links.keys()].map(file => path.basename(file)))
+    const found = new Set(this.#links.keys().map(file => path.basename(file)))
     for (const machine of await namesIn(path.join(this.#dataDir, 'disks'))) {
       const pods = podsFolderOf(this.#dataDir, machine)
       for (const folder of (await namesIn(pods)).map(uid => path.join(pods, uid, 'logs')))

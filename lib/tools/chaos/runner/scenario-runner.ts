@@ -173,7 +173,7 @@ async function test(
     )
     .flatMap(scenario => runsOf(scenario, application, setup))
   const tasks = new Map(all.flatMap(run => taskOf(run, application, setup, options).map(task => [run, task])))
-  const applied = selected.filter(scenario => [...tasks.keys()].some(run => run.scenario === scenario))
+  const applied = selected.filter(scenario => tasks.keys().some(run => run.scenario === scenario))
   const isSimulated = (image: string): boolean => settings.host === 'simulator' || options.isSimulated(image)
   const warnings = untestedWarnings(application, settings, { selected, applied }, isSimulated)
   if (tasks.size === 0)

@@ -2,7 +2,7 @@
 
 import type { Pod, Service } from '../../../kubernetes/kinds/index.js'
 import { controllerOf } from '../../../kubernetes/object/index.js'
-import { addToMultimap, firstNames, formatDuration, getOwn } from '../../../runtime/std/index.js'
+import { firstNames, formatDuration, getOwn } from '../../../runtime/std/index.js'
 import type { TracedObject } from '../../../runtime/trace/index.js'
 import { objectName, serviceName, workloadName } from '../diagnosis/index.js'
 import { type ExperimentApiClient, type ExperimentHost, isHealthy, sleep, type Task } from '../experiment/index.js'
@@ -27,7 +27,7 @@ export function groupCreatedPods(pods: readonly Pod[], known: ReadonlySet<string
   const groups = new Map<string, Pod[]>()
   for (const pod of pods) {
     const isLasting = controllerOf(pod)?.kind !== 'Job' && !['Succeeded', 'Failed'].includes(pod.status?.phase ?? '')
-    if (isLasting && !known.has(workloadName(pod))) addToMultimap(groups, workloadName(pod), pod)
+    if (isLasting && !known.has(workloadName(pod))) groups.getOrInsert(workloadName(pod), []).push(pod)
   }
   return [...groups].flatMap(([owner, members]): Workload[] => {
     const first = members[0] as Pod

@@ -4,7 +4,6 @@
 // A few nodes then hold a pod of every workload, and losing those hits them all.
 
 import type { Pod, Service } from '../../../kubernetes/kinds/index.js'
-import { addToMultimap } from '../../../runtime/std/index.js'
 import { isSelectedBy, objectName, workloadName } from '../diagnosis/index.js'
 import { type Application, labelsOf, type ScenarioSettings, type Workload } from './application.js'
 
@@ -24,7 +23,7 @@ export const hasFixedPlacement = ({ runtime }: Pick<ScenarioSettings, 'runtime'>
 export function placementOf(pods: readonly Pod[], settings: ScenarioSettings): Placement | undefined {
   if (!hasFixedPlacement(settings)) return undefined
   const placement = new Map<string, string[]>()
-  for (const pod of pods) if (pod.spec.nodeName) addToMultimap(placement, workloadName(pod), pod.spec.nodeName)
+  for (const pod of pods) if (pod.spec.nodeName) placement.getOrInsert(workloadName(pod), []).push(pod.spec.nodeName)
   return placement
 }
 

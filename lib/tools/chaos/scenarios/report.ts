@@ -204,7 +204,7 @@ function mergeWarnings(scenarios: readonly ScenarioResult[]): string[] {
       .replace(/^only \d+ of \d+ calls were started/, 'some calls were skipped')
       .replace(/^no call was made during .*/s, 'some faults fell between two calls')
       .replace(/worker-\d+((, | and )worker-\d+)*/g, 'a node')
-    subjectsByText.set(merged, (subjectsByText.get(merged) ?? new Set<string>()).add(subject))
+    subjectsByText.getOrInsertComputed(merged, () => new Set()).add(subject)
   }
   return [...subjectsByText].map(([text, subjects]) => `${firstNames([...subjects], subjectsMax)}: ${text}.`)
 }

@@ -58,7 +58,7 @@ export function smallClustersOf(
     const { nodes, zones, pools } = planFor([name])
     if (nodes >= whole.nodes && zones.length >= whole.zones.length) continue
     const shape = JSON.stringify([nodes, zones, pools])
-    byShape.set(shape, [...(byShape.get(shape) ?? []), name])
+    byShape.getOrInsert(shape, []).push(name)
   }
   return [...byShape.values()].map(workloads => {
     const { nodes } = planFor(workloads.slice(0, 1))

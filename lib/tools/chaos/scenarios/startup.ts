@@ -76,7 +76,7 @@ export function* awaitStartup(context: StartContext): Task<StartFailure[]> {
     const details = new Map(
       waiting.map(object => [objectName(object), findBlockage(object, pods, events)?.detail ?? 'it is not ready'])
     )
-    if (![...details.values()].every(isLasting)) progressMs = host.nowMs()
+    if (!details.values().every(isLasting)) progressMs = host.nowMs()
     const restarted = pods.filter(({ status }) =>
       status?.containerStatuses?.some(({ ready, restartCount }) => !ready && restartCount >= probeRestartsMax)
     )

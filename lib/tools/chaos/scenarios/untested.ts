@@ -1,6 +1,6 @@
 // Says what the standard scenarios leave untested for an application.
 
-import { addToMultimap, firstNames } from '../../../runtime/std/index.js'
+import { firstNames } from '../../../runtime/std/index.js'
 import { isTransientHook } from '../../manifests/index.js'
 import { objectName } from '../diagnosis/index.js'
 import { type Application, imagesOf, isJob, objectsOf, type ScenarioSettings, type Workload } from './application.js'
@@ -56,13 +56,13 @@ function describeSkips(
   for (const scenario of selected) {
     const { name } = scenario
     if (!applied.includes(scenario) && name !== 'rollout' && name !== 'replace-all') {
-      addToMultimap(scenariosByNeed, needsByScenario[name] ?? dataNeed, name)
+      scenariosByNeed.getOrInsert(needsByScenario[name] ?? dataNeed, []).push(name)
       continue
     }
     for (const each of application.workloads) {
       const reason = skipReasonOf(scenario, each, application)
       if (reason !== undefined)
-        addToMultimap(workloadsByClause, `${name} scenario, because ${reason}`, objectName(each))
+        workloadsByClause.getOrInsert(`${name} scenario, because ${reason}`, []).push(objectName(each))
     }
   }
   return [

@@ -2,7 +2,6 @@
 // replacements of all other pods time to start. So a workload that depends on that time is drained at its own pace.
 
 import type { PodDisruptionBudget } from '../../../kubernetes/kinds/index.js'
-import { addToMultimap } from '../../../runtime/std/index.js'
 import { isCoveredBy, objectName } from '../diagnosis/index.js'
 import {
   type Application,
@@ -52,7 +51,7 @@ export function upgradeTurnsOf(application: Application, nodes: readonly string[
     const evicted = family.filter(({ kind }) => kind !== 'DaemonSet')
     const pods = evicted.reduce((sum, workload) => sum + replicasOf(workload), 0)
     if (pods < 2 || evicted.every(workload => isProtected(workload, application))) continue
-    addToMultimap(byPace, JSON.stringify([evicted.map(stoppingOf), nodesToDrain(evicted)]), family)
+    byPace.getOrInsert(JSON.stringify([evicted.map(stoppingOf), nodesToDrain(evicted)]), []).push(family)
   }
   const own = [...byPace.values()].slice(0, ownTurnsMax).map(families => families.flat())
   const rest = workloads.filter(workload => !own.flat().includes(workload))

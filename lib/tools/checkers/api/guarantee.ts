@@ -2,7 +2,6 @@
 // violations. Never reword a sentence: programs match the `guarantee` field, and `explore` derives the IDs of findings
 // from it.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
 import { firstViolations } from '../store-guarantees.js'
 
 export const apiGuarantees = {
@@ -54,6 +53,6 @@ export class ApiViolations {
   }
 
   add(guarantee: ApiGuarantee, ...lines: readonly string[]): void {
-    addToMultimap(this.#byGuarantee, guarantee, { guarantee, excerpt: lines.join('\n') })
+    this.#byGuarantee.getOrInsert(guarantee, []).push({ guarantee, excerpt: lines.join('\n') })
   }
 }

@@ -25,11 +25,7 @@ interface Snapshot {
 }
 
 export function checkLists({ operations }: ApiHistory, reference: VersionIndex, violations: ApiViolations): void {
-  const byResource = new Map<string, Snapshot[]>()
-  for (const snapshot of snapshotsOf(operations, violations)) {
-    const resource = resourceOf(snapshot.firstRequest.key)
-    byResource.set(resource, [...(byResource.get(resource) ?? []), snapshot])
-  }
+  const byResource = Map.groupBy(snapshotsOf(operations, violations), snapshot => resourceOf(snapshot.firstRequest.key))
   for (const [resource, snapshots] of byResource) {
     const versions = reference.versionsOfResource(resource)
     const currentVersions = new Map<string, ObjectVersion>()

@@ -10,7 +10,7 @@ export function checkApiWrites({ operations }: ApiHistory, reference: VersionInd
   const indeterminateWrites = new Map<string, ApiOperation[]>()
   for (const operation of operations) {
     if (operation.verb === 'get' || operation.verb === 'list' || !isIndeterminate(operation)) continue
-    indeterminateWrites.set(operation.key, [...(indeterminateWrites.get(operation.key) ?? []), operation])
+    indeterminateWrites.getOrInsert(operation.key, []).push(operation)
   }
   for (const operation of operations) {
     const { outcome, verb } = operation

@@ -3,7 +3,7 @@
 // case versions may be missing, so an object's absence proves something only if nothing but the recorded clients could
 // have deleted it.
 
-import { addToMultimap, binarySearch } from '../../../runtime/std/index.js'
+import { binarySearch } from '../../../runtime/std/index.js'
 import { describeVersion } from './format.js'
 import { type ApiViolations, apiGuarantees } from './guarantee.js'
 import { type ApiHistory, type ApiOperation, type ApiState, isRejected, resourceOf } from './history.js'
@@ -37,7 +37,7 @@ export class VersionIndex {
       else if (outcome?.kind === 'list')
         for (const state of outcome.states) this.#observe(versionsByKey, state, client, violations)
       if (mark !== undefined && mark !== '') this.#writersByMark.set(mark, operation)
-      if (verb === 'delete' && !isRejected(operation)) addToMultimap(this.#deletes, key, operation)
+      if (verb === 'delete' && !isRejected(operation)) this.#deletes.getOrInsert(key, []).push(operation)
     }
     for (const { client, selector, watches } of history.sessions) {
       for (const event of watches.flatMap(watch => watch.events)) {
@@ -50,7 +50,7 @@ export class VersionIndex {
     for (const [key, versions] of versionsByKey) {
       const sorted = [...versions.values()].sort(byRevision)
       this.#byKey.set(key, sorted)
-      for (const version of sorted) addToMultimap(this.#byResource, resourceOf(key), version)
+      for (const version of sorted) this.#byResource.getOrInsert(resourceOf(key), []).push(version)
     }
     for (const versions of this.#byResource.values()) versions.sort(byRevision)
   }

@@ -220,16 +220,14 @@ class OperationChecker {
   }
 
   #tokenOf(loginOperation: AuthLogin): { readonly high: AuthPosition; readonly revocations: readonly AuthPosition[] } {
-    const cached = this.#tokens.get(loginOperation.id)
-    if (cached !== undefined) return cached
-    const revocations = this.#order.acknowledged
-      .filter(other => revokesTokens(other, loginOperation.name))
-      .map(authPositionOf)
-    const { high: position } = this.#positions.boundsOf(loginOperation)
-    // A token is issued only while auth is enabled, so its position is odd.
-    const token = { high: position % 2 === 0 ? position - 1 : position, revocations }
-    this.#tokens.set(loginOperation.id, token)
-    return token
+    return this.#tokens.getOrInsertComputed(loginOperation.id, () => {
+      const revocations = this.#order.acknowledged
+        .filter(other => revokesTokens(other, loginOperation.name))
+        .map(authPositionOf)
+      const { high: position } = this.#positions.boundsOf(loginOperation)
+      // A token is issued only while auth is enabled, so its position is odd.
+      return { high: position % 2 === 0 ? position - 1 : position, revocations }
+    })
   }
 
   #buildViolation(

@@ -83,10 +83,7 @@ export class AuthStateGraph {
     const texts = this.#indeterminate.map(({ change }) => JSON.stringify(change))
     this.#previousIdentical = texts.map((text, index) => texts.slice(0, index).lastIndexOf(text))
     for (const operation of this.acknowledged)
-      this.#responsesByPosition.set(authPositionOf(operation), [
-        ...(this.#responsesByPosition.get(authPositionOf(operation)) ?? []),
-        operation
-      ])
+      this.#responsesByPosition.getOrInsert(authPositionOf(operation), []).push(operation)
     this.lastPosition = this.acknowledged.reduce(
       (max, operation) => Math.max(max, authPositionOf(operation)),
       firstPosition

@@ -86,12 +86,11 @@ export function layOutTimeline(history: AnyHistory, violations: readonly AnyViol
   for (const [id, { lane, ...item }] of items.entries()) {
     const start = columnOf.get(item.fromUs) as number
     const end = Math.max(start + 1, columnOf.get(item.untilUs) ?? columns.length)
-    const rows = ends.get(lane) ?? []
+    const rows = ends.getOrInsert(lane, [])
     const free = rows.findIndex(until => until <= start)
     const row = free < 0 ? rows.length : free
     rows[row] = end
-    ends.set(lane, rows)
-    lanes.set(lane, [...(lanes.get(lane) ?? []), { ...item, id, start, end, row }])
+    lanes.getOrInsert(lane, []).push({ ...item, id, start, end, row })
   }
   const sorted = [...lanes].sort(([a], [b]) => (a < b ? -1 : 1))
   return {

@@ -59,8 +59,7 @@ export class ClusterSnapshot<O extends ApiObject = ApiObject> {
       this.#objects.set(key, object)
       this.#byUid.set(object.metadata.uid ?? '', object)
       const name = groupKindKey(object.apiVersion, object.kind)
-      const ofKind = this.#byKind.get(name) ?? new Map<string, O>()
-      this.#byKind.set(name, ofKind.set(key, object))
+      this.#byKind.getOrInsertComputed(name, () => new Map()).set(key, object)
     }
     return before
   }

@@ -118,10 +118,7 @@ export class HistoryDecoder {
   }
 
   #intern(text: string): string {
-    const existing = this.#internedStrings.get(text)
-    if (existing !== undefined) return existing
-    this.#internedStrings.set(text, text)
-    return text
+    return this.#internedStrings.getOrInsert(text, text)
   }
 
   #decodeStoreLine(line: FieldReader): void {

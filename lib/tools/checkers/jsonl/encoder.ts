@@ -5,7 +5,6 @@
 // microseconds on a single clock. A UTF-8 value is a string, and any other value is `{"base64": "..."}`.
 
 import type { Outcome } from '../../../runtime/actor/index.js'
-import { encodeBase64 } from '../../../runtime/std/index.js'
 import type {
   StoreEvent,
   StoreKeyValue,
@@ -140,7 +139,7 @@ function encodeBytes(bytes: Uint8Array): string | { base64: string } {
   } catch {
     // The bytes are not valid UTF-8, so fall back to base64.
   }
-  return { base64: encodeBase64(bytes) }
+  return { base64: bytes.toBase64() }
 }
 
 function* watchLines({ client, to, request, openedUs, batches, ended }: WatchRecord, id: number): Generator<string> {

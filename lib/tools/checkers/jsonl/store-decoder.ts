@@ -1,6 +1,5 @@
 // Decodes store requests and responses from the lines of a history.
 
-import { decodeBase64 } from '../../../runtime/std/index.js'
 import type {
   StoreCompare,
   StoreEvent,
@@ -183,7 +182,7 @@ function decodeBytes(fields: FieldReader, name: string): Uint8Array {
   if (typeof value !== 'object' || value === null) return fields.reject(name, 'a string, or {"base64": "..."}')
   const base64 = fields.fields(name).string('base64')
   try {
-    return decodeBase64(base64)
+    return Uint8Array.fromBase64(base64)
   } catch {
     return fields.reject(name, 'base64')
   }

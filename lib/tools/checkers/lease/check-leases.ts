@@ -6,7 +6,6 @@
 // faster that may have run than the history's clock.
 
 import type { Outcome } from '../../../runtime/actor/index.js'
-import { addToMultimap } from '../../../runtime/std/index.js'
 import { describeOutcome, formatTimeUs } from '../format-store-operations.js'
 import { firstViolations, type Guarantee, guarantees, type Violation, violation } from '../store-guarantees.js'
 
@@ -97,8 +96,7 @@ interface LeaseEvidence {
 }
 
 export function checkLeases({ operations, clocks, steadyUs }: LeaseHistory): Violation[] {
-  const byId = new Map<number, LeaseOperation[]>()
-  for (const operation of operations) addToMultimap(byId, operation.id, operation)
+  const byId = Map.groupBy(operations, operation => operation.id)
   const violations: Violation[] = []
   for (const leaseOperations of byId.values()) {
     const evidence = collectEvidence(leaseOperations)

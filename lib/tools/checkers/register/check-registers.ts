@@ -1,7 +1,6 @@
 // Checks a register history one key at a time. A history is linearizable if the history of each key is (locality:
 // Herlihy and Wing, 1990).
 
-import { addToMultimap } from '../../../runtime/std/index.js'
 import { describeRegister } from '../format-store-operations.js'
 import { firstViolations, guarantees, type Violation, violation } from '../store-guarantees.js'
 import type { RegisterHistory, RegisterOperation } from './history.js'
@@ -31,9 +30,7 @@ export function checkRegisters(
 }
 
 export function groupOperationsByKey(operations: readonly RegisterOperation[]): Map<string, RegisterOperation[]> {
-  const keys = new Map<string, RegisterOperation[]>()
-  for (const operation of operations) addToMultimap(keys, operation.key, operation)
-  return keys
+  return Map.groupBy(operations, operation => operation.key)
 }
 
 function excerptOf({ placed, placedLast, stuck }: RegisterSearchResult): string {

@@ -115,10 +115,7 @@ class RegisterSearch {
   }
 
   #valueId(value: RegisterValue): number {
-    const existing = this.#values.get(value)
-    if (existing !== undefined) return existing
-    this.#values.set(value, this.#values.size)
-    return this.#values.size - 1
+    return this.#values.getOrInsert(value, this.#values.size)
   }
 
   /**

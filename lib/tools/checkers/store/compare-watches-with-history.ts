@@ -2,7 +2,7 @@
 // reliable, resumable, bookmarkable, atomic and accurate, and that previous values, create revisions and versions are
 // correct. `watch-stream.ts` checks each stream by itself.
 
-import { addToMultimap, equalBytes } from '../../../runtime/std/index.js'
+import { equalBytes } from '../../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue } from '../../../store/storage/index.js'
 import { describeEvents, describeWatch, formatTimeUs } from '../format-store-operations.js'
 import { type Guarantee, guarantees, type Violation, violation } from '../store-guarantees.js'
@@ -70,8 +70,7 @@ function groupByRevision(events: readonly StoreEvent[]): readonly (readonly [num
   const first = events[0]?.kv.modRevision
   if (first === undefined) return []
   if (events.every(({ kv }) => kv.modRevision === first)) return [[first, events]]
-  const groups = new Map<number, StoreEvent[]>()
-  for (const event of events) addToMultimap(groups, event.kv.modRevision, event)
+  const groups = Map.groupBy(events, event => event.kv.modRevision)
   return [...groups]
 }
 

@@ -119,11 +119,7 @@ class FactCollector {
   }
 
   #factsOf(key: string): KeyFacts {
-    const existing = this.#keys.get(key)
-    if (existing !== undefined) return existing
-    const facts: KeyFacts = { changes: [], states: [] }
-    this.#keys.set(key, facts)
-    return facts
+    return this.#keys.getOrInsert(key, { changes: [], states: [] })
   }
 
   #addEvent({ type, kv, prev }: StoreEvent, hasPrev: boolean, describeSource: DescribeSource): void {

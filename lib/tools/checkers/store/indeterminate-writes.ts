@@ -4,7 +4,7 @@
 // first: the write that a response needs soonest, then the one that rules out the least, then the one that was sent
 // last.
 
-import { addToMultimap, binarySearch, toBinaryString } from '../../../runtime/std/index.js'
+import { binarySearch, toBinaryString } from '../../../runtime/std/index.js'
 import type {
   StoreCompare,
   StoreEvent,
@@ -81,7 +81,7 @@ export class IndeterminateWrites {
 
   constructor({ lost, floors, observedKeyValues, claims, reads }: IndeterminateWritesInput) {
     this.keyFacts = new KeyFactsTable(lost, claims)
-    const sorted = [...lost].sort((a, b) => a.invokedUs - b.invokedUs)
+    const sorted = lost.toSorted((a, b) => a.invokedUs - b.invokedUs)
     this.all = sorted.map((operation, index) => {
       const revisionMin = floors.knownBy(operation.invokedUs) + 1
       return {
@@ -135,9 +135,9 @@ export class IndeterminateWrites {
     const puts = new Set<string>()
     for (const op of possibleOpsOf(txn))
       if (op.type === 'put') puts.add(op.ignoreValue === true ? anyValuePutId(op.key) : putId(op.key, op.value))
-    for (const name of puts) addToMultimap(this.#byPut, name, write)
-    for (const key of write.keys) addToMultimap(this.#byKey, key, write)
-    addToMultimap(this.#byEffect, JSON.stringify(effectOf(txn, isValueRelevant)), write)
+    for (const name of puts) this.#byPut.getOrInsert(name, []).push(write)
+    for (const key of write.keys) this.#byKey.getOrInsert(key, []).push(write)
+    this.#byEffect.getOrInsert(JSON.stringify(effectOf(txn, isValueRelevant)), []).push(write)
   }
 
   /** The cost in search steps of ranking the candidates for one revision. */
@@ -329,7 +329,7 @@ function groupByEffect(
     model.apply(write.operation.txn)
     const effect = model.events(revision).map(({ type, kv }) => [type, kv.key, kv.lease, toBinaryString(kv.value)])
     model.undoTo(revision - 1)
-    if (effect.length > 0) addToMultimap(groups, JSON.stringify(effect), write)
+    if (effect.length > 0) groups.getOrInsert(JSON.stringify(effect), []).push(write)
   }
   return [...groups.values()].map(writes => ({ writes })).reverse()
 }

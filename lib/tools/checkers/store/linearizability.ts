@@ -6,7 +6,7 @@
 // taken. It tries the likeliest first (indeterminate-writes.ts) and backjumps on a contradiction (backjumping.ts). If
 // it runs out of steps, the verdict is `unknown`, which is not a pass.
 
-import { addToMultimap, assert } from '../../../runtime/std/index.js'
+import { assert } from '../../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue, StoreRange, StoreTxnResponse } from '../../../store/storage/index.js'
 import { describeEvents, describeOperation, formatBriefly } from '../format-store-operations.js'
 import { firstViolations, guarantees, type Violation, violation } from '../store-guarantees.js'
@@ -181,7 +181,7 @@ class Replay {
     // A read at an earlier revision is checked against the state at that revision.
     const requestedRevision = operation.kind === 'range' ? operation.query.revision || revision : revision
     const readRevision = Math.min(requestedRevision, revision)
-    addToMultimap(this.#reads, readRevision, operation)
+    this.#reads.getOrInsert(readRevision, []).push(operation)
   }
 
   /** Replays the history. If every attempt fails, it returns the violation from the attempt that got furthest. */

@@ -199,9 +199,7 @@ export class KeyFactsTable {
   }
 
   #addPut(key: string, revision: number): void {
-    const existing = this.keysPutByRevision.get(revision)
-    if (existing === undefined) this.keysPutByRevision.set(revision, new Set([key]))
-    else existing.add(key)
+    this.keysPutByRevision.getOrInsertComputed(revision, () => new Set()).add(key)
   }
 
   addOperation(operation: StoreOperation): void {

@@ -20,9 +20,7 @@ export class ObservedPuts {
       else continue
       this.#sources.set(kv, operation)
       const { createRevision, key } = kv
-      const created = this.#created.get(createRevision)
-      if (created === undefined) this.#created.set(createRevision, new Set([key]))
-      else created.add(key)
+      this.#created.getOrInsertComputed(createRevision, () => new Set()).add(key)
     }
   }
 

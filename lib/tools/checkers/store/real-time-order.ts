@@ -1,7 +1,6 @@
 // Checks revisions against real time. A response's revision places its operation in the store's order, so no search is
 // needed. It is enough to check that this order never contradicts real time.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
 import { describeOperation, describeWatch, formatTimeUs } from '../format-store-operations.js'
 import { guarantees, type Violation, violation } from '../store-guarantees.js'
 import { hasWritten, revisionOf, type StoreOperation, type WatchRecord } from './history.js'
@@ -117,7 +116,7 @@ export function checkSerializable(operations: readonly StoreOperation[]): Violat
   for (const operation of operations) {
     if (operation.to === '' || !isSerializableRead(operation) || revisionOf(operation) === undefined) continue
     const name = `${operation.client} > ${operation.to}`
-    addToMultimap(pairs, name, operation)
+    pairs.getOrInsert(name, []).push(operation)
   }
   for (const reads of pairs.values()) {
     const floors = new RevisionFloors(seenRevisionsOf(reads))

@@ -6,7 +6,7 @@
 import { historyNameOf, isMap } from '../../../kubernetes/object/index.js'
 import type { ClusterHistory } from '../../../observability/history/cluster/index.js'
 import { authorOf } from '../../../observability/history/why/index.js'
-import { addToMultimap, getOwn } from '../../../runtime/std/index.js'
+import { getOwn } from '../../../runtime/std/index.js'
 import type { ObjectRecord } from '../../../runtime/trace/index.js'
 import type { ObjectRef } from '../manifests/index.js'
 
@@ -29,7 +29,7 @@ export function findEffects(
   const requestsByKey = new Map<string, ObjectRequest[]>()
   for (const request of requests) {
     const key = namesOf(request.object).flatMap(name => keys.get(name) ?? [])[0]
-    if (key !== undefined) addToMultimap(requestsByKey, key, request)
+    if (key !== undefined) requestsByKey.getOrInsert(key, []).push(request)
   }
   const effects = new Map<ObjectRequest, ObjectRecord>()
   for (const [key, ofObject] of requestsByKey) {

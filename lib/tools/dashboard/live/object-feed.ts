@@ -300,7 +300,7 @@ export class ObjectFeed {
    */
   #estimateWrittenUs({ value }: StoreKeyValue): number {
     const times = decoder.decode(decodePackedValue(value)).matchAll(/"time":"([\dTZ:-]{20})"/g)
-    const newest = [...times].reduce((last, [, time = '']) => (time > last ? time : last), '')
+    const newest = times.reduce((last, [, time = '']) => (time > last ? time : last), '')
     const clusterMs = parseTime(newest)
     return clusterMs === undefined ? 0 : this.#listener.usAt(clusterMs)
   }

@@ -3,7 +3,6 @@
 // A family is a request with everything that it caused. A family is kept or dropped as a whole, except for the last
 // one, which may be cut short. The kinds of families take turns, so that a thousand heartbeats cannot hide an election.
 
-import { addToMultimap } from '../../../runtime/std/index.js'
 import type { MessageRecord } from '../../../runtime/trace/index.js'
 
 type Family = MessageRecord[]
@@ -39,7 +38,7 @@ function groupFamilies(messages: readonly MessageRecord[]): Iterable<Family[]> {
     if (family === undefined || family.length === familySizeMax) {
       family = []
       const groupKey = `${from} ${to} ${type}`
-      addToMultimap(groups, groupKey, family)
+      groups.getOrInsert(groupKey, []).push(family)
     }
     family.push(message)
     families.set(id, family)

@@ -15,7 +15,7 @@ import {
   leadersAt,
   machineOf
 } from '../../../observability/history/story/index.js'
-import { addToMultimap, formatCount } from '../../../runtime/std/index.js'
+import { formatCount } from '../../../runtime/std/index.js'
 import type { ActorRecord, TracedObject } from '../../../runtime/trace/index.js'
 import { compareNatural } from './formatting.js'
 
@@ -83,7 +83,7 @@ export function machineListAt(history: ClusterHistory, us: number): MachineListM
   for (const actor of actors) {
     const machine = machineOf(actor.address)
     if (!isUserActor(actor) && (isOutsideCluster(machine) || isRemovalReason(actor.reason))) continue
-    addToMultimap(byMachine, machine, actor)
+    byMachine.getOrInsert(machine, []).push(actor)
   }
   const pods = podsAt(history, us)
   const problems = networkProblems(history, us, new Set(byMachine.keys()))
@@ -171,7 +171,7 @@ function podsAt(history: ClusterHistory, us: number): Map<string, PodView[]> {
     const state = object === null ? undefined : podState(object)
     if (object === null || state === undefined) continue
     const node = String(object.spec?.nodeName ?? '')
-    addToMultimap(pods, node, { key, state })
+    pods.getOrInsert(node, []).push({ key, state })
   }
   return pods
 }
@@ -192,7 +192,7 @@ function networkProblems(history: ClusterHistory, us: number, machines: Readonly
   const problems = new Map<string, string[]>()
   const report = (links: readonly string[], text: (name: string, others: readonly string[]) => string): void => {
     for (const [name, others] of groupLinksByMachine(links, machines.size))
-      problems.set(name, [...(problems.get(name) ?? []), text(name, others)])
+      problems.getOrInsert(name, []).push(text(name, others))
   }
   // An external node has only one link, which is to the API.
   const externalNodeOf = (link: string): string | undefined =>
@@ -220,8 +220,8 @@ function groupLinksByMachine(links: readonly string[], machines: number): [name:
   const ends = new Map<string, Set<string>>()
   for (const link of links) {
     const [from = '', to = ''] = link.split('>')
-    ends.set(from, (ends.get(from) ?? new Set()).add(to))
-    ends.set(to, (ends.get(to) ?? new Set()).add(from))
+    ends.getOrInsertComputed(from, () => new Set()).add(to)
+    ends.getOrInsertComputed(to, () => new Set()).add(from)
   }
   const affectsAllLinks = (name: string): boolean => (ends.get(name)?.size ?? 0) >= machines - 1
   return [...ends].flatMap(([name, others]): [string, readonly string[]][] => {

@@ -1,7 +1,7 @@
 // Computes the rows below the timeline that show when each probe's calls succeeded and failed.
 
 import { formatNameList } from '../../../observability/history/story/index.js'
-import { addToMultimap, formatCount } from '../../../runtime/std/index.js'
+import { formatCount } from '../../../runtime/std/index.js'
 import type { CallsRecord } from '../../../runtime/trace/index.js'
 import type { TimeWindow } from './timeline-marks.js'
 
@@ -22,8 +22,7 @@ const countFailed = ({ calls }: ProbeRow): number => calls.filter(hasFailed).red
 
 /** The probes with the most failed calls get a row each, and the others share the last one. */
 export function probeRowsOf(records: readonly CallsRecord[]): ProbeRow[] {
-  const byProbe = new Map<string, CallsRecord[]>()
-  for (const record of records) addToMultimap(byProbe, record.probe, record)
+  const byProbe = Map.groupBy(records, record => record.probe)
   const rows = [...byProbe].map(([label, calls]) => ({ label, calls })).sort((a, b) => countFailed(b) - countFailed(a))
   const ownRowCount = Math.min(rowsMax - 1, rows.filter(row => countFailed(row) > 0).length)
   const others = rows.slice(ownRowCount)

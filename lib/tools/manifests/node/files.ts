@@ -86,7 +86,7 @@ export const readYamlFile = (file: string): ManifestObject[] =>
 export function parseWithCache(text: string, file: string, limit?: ObjectLimit): readonly Manifest[] {
   const manifests = manifestsByText.get(text) ?? parseManifests(text, file, limit).map(withoutServerFields)
   if (text.length < cachedLengthMin) return manifests
-  if ([...manifestsByText.keys()].reduce((sum, key) => sum + key.length, text.length) <= cacheLengthMax)
+  if (manifestsByText.keys().reduce((sum, key) => sum + key.length, text.length) <= cacheLengthMax)
     manifestsByText.set(text, manifests)
   return structuredClone(manifests).map(manifest => ({ ...manifest, file }))
 }

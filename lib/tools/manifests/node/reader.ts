@@ -107,8 +107,7 @@ export class ManifestReader {
   }
 
   #once(key: string, limit: ObjectLimit | undefined, read: () => readonly Manifest[]): readonly Manifest[] {
-    const manifests = this.#results.get(key) ?? read()
-    this.#results.set(key, manifests)
+    const manifests = this.#results.getOrInsertComputed(key, () => read())
     limit?.add(manifests)
     return manifests
   }

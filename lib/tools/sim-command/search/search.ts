@@ -166,7 +166,7 @@ function summarizeBatch<Name extends string, Result extends RunVerdict>(
 ): BatchResult<Name, Result> {
   const bySeed = new Map<number, Result>()
   const results: Result[] = []
-  for (const result of [...runResults].sort((a, b) => a.seed - b.seed)) {
+  for (const result of runResults.toSorted((a, b) => a.seed - b.seed)) {
     const first = bySeed.get(result.seed)
     if (first === undefined) {
       bySeed.set(result.seed, result)
@@ -179,7 +179,7 @@ function summarizeBatch<Name extends string, Result extends RunVerdict>(
       results[results.indexOf(first)] = { ...first, violations: [...first.violations, violation] }
     }
   }
-  return { batch, results, crashed: [...crashed].sort((a, b) => a.seed - b.seed), rare: [] }
+  return { batch, results, crashed: crashed.toSorted((a, b) => a.seed - b.seed), rare: [] }
 }
 
 export const hasSearchPassed = ({ batches, undecided }: SearchResult<string, RunVerdict>): boolean =>

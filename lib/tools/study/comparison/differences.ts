@@ -63,6 +63,6 @@ export function listDifferences(differing: readonly ChangeSeries[], context: Dif
 /** Keeps the first item with each key. */
 function distinctBy<T>(items: readonly T[], keyOf: (item: T) => string): T[] {
   const first = new Map<string, T>()
-  for (const item of items) if (!first.has(keyOf(item))) first.set(keyOf(item), item)
+  for (const item of items) first.getOrInsert(keyOf(item), item)
   return [...first.values()]
 }

@@ -64,7 +64,7 @@ function describeGroup({ endCounts }: ComparedRun, group: string): string {
 function mostCommon(texts: readonly string[]): string {
   const counts = new Map<string, number>()
   for (const text of texts) counts.set(text, (counts.get(text) ?? 0) + 1)
-  const [text, count] = [...counts].reduce((best, entry) => (entry[1] > best[1] ? entry : best))
+  const [text, count] = counts.entries().reduce((best, entry) => (entry[1] > best[1] ? entry : best))
   return count === texts.length ? text : `${text} (in ${count} of ${texts.length} runs)`
 }
 

@@ -85,9 +85,8 @@ export class SideRuns {
     this.#runs.push({ seed, timesMs, objects, lastedMs: nowMs - startedMs, endCounts, probes })
     const kept = { seed, history, components, startedMs, stepsEndedMs, outline }
     for (const [key, occurrences] of outline) {
-      const examples = this.#examples.get(key) ?? []
+      const examples = this.#examples.getOrInsert(key, [])
       for (const index of occurrences.keys()) if (seed <= (examples[index]?.seed ?? seed)) examples[index] = kept
-      this.#examples.set(key, examples)
     }
     for (const [group, states] of endState)
       for (const [state, [object = '']] of states)

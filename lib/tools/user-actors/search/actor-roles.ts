@@ -9,8 +9,7 @@ export function rolesOf({ actors }: LoadedSystem): ReadonlyMap<string, string> {
   return new Map(
     [...actors].map(([address, { init, on = {}, timers = {} }]) => {
       const code = [init, ...Object.entries(on), ...Object.entries(timers)].join('\n')
-      if (!roleByCode.has(code)) roleByCode.set(code, address)
-      return [address, roleByCode.get(code) as string]
+      return [address, roleByCode.getOrInsert(code, address)]
     })
   )
 }

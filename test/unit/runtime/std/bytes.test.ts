@@ -7,16 +7,14 @@ const samples = [0, 1, 2, 3, 4, 255, 8192, 200_000].map(length =>
   Uint8Array.from({ length }, (_, at) => (at * 67 + length) % 256)
 )
 
-t.test('base64 and hex encoding match Buffer, and base64 round-trips', async t => {
+t.test('URL-safe base64 matches Buffer, and is decoded from both alphabets', async t => {
   for (const bytes of samples) {
-    const [base64, base64Url, hex] = (['base64', 'base64url', 'hex'] as const).map(encoding =>
-      Buffer.from(bytes).toString(encoding)
-    )
-    t.strictSame([std.encodeBase64(bytes), std.encodeBase64Url(bytes), std.hexOf(bytes)], [base64, base64Url, hex])
-    t.ok(Buffer.from(bytes).equals(std.decodeBase64(base64 as string)))
-    t.ok(Buffer.from(bytes).equals(std.decodeBase64Url(base64Url as string)))
+    const buffer = Buffer.from(bytes)
+    t.equal(std.encodeBase64Url(bytes), buffer.toString('base64url'))
+    t.ok(buffer.equals(std.decodeBase64Url(buffer.toString('base64url'))))
+    t.ok(buffer.equals(std.decodeBase64Url(buffer.toString('base64'))))
   }
-  t.throws(() => std.decodeBase64('a-b_'))
+  t.throws(() => std.decodeBase64Url('a*b_'))
   t.strictSame(['aGk=', 'a', '*'].map(std.tryAtob), ['hi', undefined, undefined])
 })
 

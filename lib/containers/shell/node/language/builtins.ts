@@ -47,7 +47,7 @@ export function builtinOf({ dialect }: Interpreter, name: string): Builtin | und
 const createBuiltins = (): Readonly<Record<string, Builtin>> => ({
   ...Object.fromEntries(unsupportedBuiltins.map(name => [name, () => Promise.reject(unsupported('this builtin'))])),
   ...Object.fromEntries(
-    [...declarationBuiltins.keys()].map(name => [name, ((shell, args) => declare(shell, name, args)) as Builtin])
+    declarationBuiltins.keys().map(name => [name, ((shell, args) => declare(shell, name, args)) as Builtin])
   ),
   ...{ cd, pwd, pushd, popd, dirs, read, mapfile, getopts, trap, wait, jobs, disown, set, shopt, ulimit, umask, unset },
   ...{ source, shift, exec, command, type, alias, printf, compgen, readarray: mapfile, '.': source },

@@ -161,7 +161,7 @@ const flock: Program = async (process, args) => {
   const isLocked = await process.withTimeout((options.number('w') ?? Number.POSITIVE_INFINITY) * 1000, async signal => {
     while (!isFree() && !options.has('n') && !signal.aborted) await unlocked.wait(signal)
     if (!isFree() || process.signal.aborted) return false
-    locks.set(id, (locks.get(id) ?? new Map<Stream, boolean>()).set(stream, isExclusive))
+    locks.getOrInsertComputed(id, () => new Map()).set(stream, isExclusive)
     stream.onClose = unlock
     return true
   })

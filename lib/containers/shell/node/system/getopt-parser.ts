@@ -76,9 +76,7 @@ type Declarations = ReadonlyMap<string, { readonly name: string; readonly value:
 const declarations = new Map<string, Declarations>()
 
 function declarationsOf(spec: string): Declarations {
-  const definitions = declarations.get(spec) ?? new Map((spec.match(/[^\s+]+/g) ?? []).flatMap(spellingsOf))
-  declarations.set(spec, definitions)
-  return definitions
+  return declarations.getOrInsertComputed(spec, () => new Map((spec.match(/[^\s+]+/g) ?? []).flatMap(spellingsOf)))
 }
 
 function spellingsOf(word: string) {

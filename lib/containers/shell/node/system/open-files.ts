@@ -68,8 +68,7 @@ function specialFile(process: Process, path: string): Stream | undefined {
 }
 
 async function openPipe(process: Process, node: Inode, mode: OpenMode): Promise<Stream> {
-  const pipe = namedPipes.get(node) ?? new Pipe()
-  namedPipes.set(node, pipe)
+  const pipe = namedPipes.getOrInsertComputed(node, () => new Pipe())
   if (mode === 'update') {
     const [reader, writer] = [pipe.reader().retain(), pipe.writer().retain()]
     const close = (): void => {

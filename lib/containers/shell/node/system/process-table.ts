@@ -138,7 +138,7 @@ export class ProcessTable {
         this.#bytesMax < containerBytesMax ? "the container's limit" : "what kabuki's simulated shell allows"
       this.#oomKill(process.session, `it took more than ${Math.ceil(this.#bytesMax / 2 ** 20)} MiB, ${limitName}`)
     } else if (threadBytes > threadBytesMax) {
-      const largest = [...tables].reduce((max, other) => (other.#bytes > max.#bytes ? other : max))
+      const largest = tables.values().reduce((max, other) => (other.#bytes > max.#bytes ? other : max))
       const { session } = largest.all().reduce((max, other) => (other.memoryBytes > max.memoryBytes ? other : max))
       largest.#oomKill(
         session,

@@ -54,7 +54,7 @@ export class Process {
   runsImageProgram = false
   memoryBytes = 0
   readonly #abort = new AbortController()
-  #resolveExited: (code: number) => void = () => undefined
+  readonly #exit = Promise.withResolvers<number>()
 
   constructor({ table, session, view, cwd, env, argv }: InheritedState) {
     this.table = table
@@ -65,9 +65,7 @@ export class Process {
     this.argv = argv
     this.signal = this.#abort.signal
     setMaxListeners(0, this.signal) // Listeners do not leak, because each one is removed when its wait ends.
-    this.exited = new Promise(resolve => {
-      this.#resolveExited = resolve
-    })
+    this.exited = this.#exit.promise
     this.pid = table.add(this)
   }
 
@@ -134,7 +132,7 @@ export class Process {
     this.memoryBytes = 0
     for (const child of this.table.all()) if (child.parent === this) child.parent = this.parent
     this.table.remove(this)
-    this.#resolveExited(this.exitCode)
+    this.#exit.resolve(this.exitCode)
   }
 
   kill(signal: string): void {

@@ -2,7 +2,7 @@
 
 import { createPrivateKey, type KeyObject } from 'node:crypto'
 import * as asn1 from '../../../../runtime/asn1/index.js'
-import { encodeBase64, readPem } from '../../../../runtime/std/index.js'
+import { readPem } from '../../../../runtime/std/index.js'
 import type { SignCsrRequest, StubCsr } from '../../index.js'
 import { contentOf, pkcs8Of, signCertificate, validityPeriodOf } from './certificates.js'
 import { usageExtensions } from './extensions.js'
@@ -33,7 +33,7 @@ export function createStubCsr(key: KeyObject): StubCsr {
   const { algorithm, sign } = signerOf(key)
   const info = new asn1.CertificationRequestInfo({ subjectPKInfo: publicKeyInfoOf(key) })
   const fields = { certificationRequestInfo: info, signatureAlgorithm: algorithm, signature: sign(info) }
-  return { keyPem: pkcs8Of(key), request: encodeBase64(asn1.encodeDer(new asn1.CertificationRequest(fields))) }
+  return { keyPem: pkcs8Of(key), request: asn1.encodeDer(new asn1.CertificationRequest(fields)).toBase64() }
 }
 
 export function isForged(requestPem: string, needsProof = false): boolean {

@@ -42,8 +42,7 @@ export function forwardStreams(wire: Duplex, { pod, dial }: PortForwardTarget): 
         return void stream.destroy(new Error('no such stream'))
       // Old clients send no request id. They open the error stream first, and its data stream immediately after.
       const id = stream.headers.get('requestid') ?? String(type === 'error' ? stream.id : stream.id - 2)
-      const pair = pairs.get(id) ?? {}
-      pairs.set(id, pair)
+      const pair = pairs.getOrInsert(id, {})
       pair[type] = stream
       if (pair.data === undefined || pair.error === undefined) return
       pairs.delete(id)

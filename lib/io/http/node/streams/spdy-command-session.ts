@@ -12,27 +12,25 @@ export class SpdyCommandSession implements CommandSession {
   readonly #protocol: string
   readonly #session: SpdySession
   readonly #streams = new Map<string, SpdyStream>()
-  #ready: (isReady: boolean) => void = () => undefined
+  readonly #ready = Promise.withResolvers<boolean>()
   /** Resolves to false if the client does not open its streams in time. */
-  readonly opened = new Promise<boolean>(resolve => {
-    this.#ready = resolve
-  })
+  readonly opened = this.#ready.promise
 
   constructor(wire: Duplex, protocol: string, requested: RequestedStreams) {
     this.#protocol = protocol
     const expected = expectedStreamTypes(protocol, requested)
-    const timer = setTimeout(() => this.#ready(false), streamsTimeoutMs)
+    const timer = setTimeout(() => this.#ready.resolve(false), streamsTimeoutMs)
     const open = (stream: SpdyStream): void => {
       const type = stream.headers.get('streamtype') ?? ''
       this.#streams.set(type, stream)
       if (type === 'stdin') void this.#readStdin(stream)
       else if (type === 'resize') void this.#readResizes(stream)
       else stream.resume()
-      if (expected.every(name => this.#streams.has(name))) this.#ready(true)
+      if (expected.every(name => this.#streams.has(name))) this.#ready.resolve(true)
     }
     this.#session = new SpdySession(wire, open, () => {
       clearTimeout(timer)
-      this.#ready(false)
+      this.#ready.resolve(false)
       this.inbox.close()
     })
     void this.opened.then(isReady => {

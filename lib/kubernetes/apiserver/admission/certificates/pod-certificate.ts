@@ -4,7 +4,7 @@
 
 import { cryptoPort } from '../../../../io/crypto/index.js'
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
-import { decodeBase64, formatPem } from '../../../../runtime/std/index.js'
+import { formatPem } from '../../../../runtime/std/index.js'
 import { type PodCertificateRequest, validateIssuedCertificate } from '../../../kinds/index.js'
 import { errors, type FieldError, field } from '../../../object/index.js'
 import type { Admission, AdmissionPlugin, PluginContext } from '../plugin.js'
@@ -31,7 +31,10 @@ export const podCertificateValidation: AdmissionPlugin = {
 }
 
 function* validateSignature({ ctx }: PluginContext, { spec }: PodCertificateRequest): Flow<readonly FieldError[]> {
-  const requestPem = formatPem({ type: 'CERTIFICATE REQUEST', bytes: decodeBase64(spec.stubPKCS10Request ?? '') })
+  const requestPem = formatPem({
+    type: 'CERTIFICATE REQUEST',
+    bytes: Uint8Array.fromBase64(spec.stubPKCS10Request ?? '')
+  })
   const forged = yield* ask(ctx.port(cryptoPort), timeoutMs, 'isForged', { requestPem, needsProof: true })
   if (!forged.ok) throw errors.internalError(`the signature of the request cannot be checked: ${forged.error.detail}`)
   return forged.value

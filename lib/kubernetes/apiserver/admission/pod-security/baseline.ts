@@ -222,7 +222,7 @@ function checkHosts(spec: Pod['spec']): ReturnType<PodSecurityCheck['check']> {
   })
   if (names.length === 0) return undefined
   const verb = names.length === 1 ? 'uses' : 'use'
-  const ordered = [...names].sort((a, b) => (a.name < b.name ? -1 : 1))
+  const ordered = names.toSorted((a, b) => (a.name < b.name ? -1 : 1))
   const detail = `${formatContainers(ordered)} ${verb} ${pluralize('probe or lifecycle host', [...hosts])} ${joinQuoted(sorted(hosts))}`
   return violation('probe or lifecycle host', detail)
 }

@@ -106,8 +106,8 @@ function changesImages({ spec }: Pod, { spec: old }: Pod): boolean {
 
 const idOf = ({ id }: PodSecurityCheck): string => id
 const byId = (a: PodSecurityCheck, b: PodSecurityCheck): number => (idOf(a) < idOf(b) ? -1 : 1)
-const baseline = [...baselineChecks].sort(byId)
-const restricted = [...restrictedChecks].sort(byId)
+const baseline = baselineChecks.toSorted(byId)
+const restricted = restrictedChecks.toSorted(byId)
 
 function evaluateStandard(
   { gates }: CacheReader,
@@ -164,7 +164,7 @@ function warningsForExistingPods(reader: CacheReader, namespace: string, standar
     const message = evaluateStandard(reader, standard, pod)
       .map(({ reason }) => reason)
       .join(', ')
-    if (message !== '') names.set(message, [...(names.get(message) ?? []), pod.metadata.name ?? ''])
+    if (message !== '') names.getOrInsert(message, []).push(pod.metadata.name ?? '')
   }
   const lines = [...names].map(([message, [first = '', ...others]]) => {
     const more = others.length === 0 ? '' : ` (and ${others.length} other ${others.length === 1 ? 'pod' : 'pods'})`

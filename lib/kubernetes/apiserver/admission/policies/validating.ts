@@ -115,7 +115,7 @@ function* evaluateBinding(
     )
     const paramsRevision = Number((params as ApiObject | null)?.metadata.resourceVersion ?? 0)
     found.push(...violations.map(violation => ({ ...violation, paramsRevision })))
-    for (const [key, value] of annotations) auditValues.set(key, (auditValues.get(key) ?? new Set()).add(value))
+    for (const [key, value] of annotations) auditValues.getOrInsertComputed(key, () => new Set()).add(value)
   }
   return found
 }

@@ -53,9 +53,9 @@ function* allocateService(context: PluginContext, requested: Service, old: Servi
 function* allocationTxnPart(context: PluginContext, { object, old, dryRun }: Admission): Flow<TxnPart> {
   const service = object as Service | undefined
   const [before, after] = [keysOf(old as Service | undefined), keysOf(service)]
-  const keys = [...after].filter(key => !before.has(key))
+  const keys = [...after.difference(before)]
   const oldPorts = portsOf(old as Service | undefined)
-  const ports = [...portsOf(service)].filter(port => !oldPorts.has(port))
+  const ports = [...portsOf(service).difference(oldPorts)]
   const portsPart = ports.length === 0 || dryRun ? undefined : yield* portsTxnPart(context, ports)
   return {
     keys: [],
@@ -65,7 +65,7 @@ function* allocationTxnPart(context: PluginContext, { object, old, dryRun }: Adm
     ],
     ops: [
       ...keys.map((key): StoreOp => ({ type: 'put', key, value: encodeIpAddress(context, key, service as Service) })),
-      ...[...before].filter(key => !after.has(key)).map((key): StoreOp => ({ type: 'delete', key })),
+      ...[...before.difference(after)].map((key): StoreOp => ({ type: 'delete', key })),
       ...(portsPart?.ops ?? [])
     ],
     onSettled(revision) {
@@ -111,7 +111,7 @@ function checkRequestedValues(
       return allocationError('provided IP is already allocated')
   }
   const oldPorts = portsOf(old)
-  const newPorts = [...portsOf(service)].filter(port => !oldPorts.has(port))
+  const newPorts = [...portsOf(service).difference(oldPorts)]
   if (newPorts.length === 0) return undefined
   const { nodePortFirst: first, nodePortLast: last } = context.ranges
   const taken = takenPorts(context)
@@ -182,7 +182,7 @@ function assignPorts(context: PluginContext, service: Service): void {
     )
     for (const port of spec.ports ?? []) {
       port.nodePort ||= byPort.get(port.port) ?? next()
-      if (!byPort.has(port.port)) byPort.set(port.port, port.nodePort)
+      byPort.getOrInsert(port.port, port.nodePort)
     }
   }
   if (spec.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local' && !spec.healthCheckNodePort) {

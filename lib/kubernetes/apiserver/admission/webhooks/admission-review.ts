@@ -1,7 +1,6 @@
 // Builds the AdmissionReview that is sent to a webhook, and validates the response (apiserver,
 // pkg/admission/plugin/webhook/request).
 
-import { decodeBase64 } from '../../../../runtime/std/index.js'
 import { type ApiObject, type DeleteOptions, isMap, type Json, parseJson, type Status } from '../../../object/index.js'
 import { userInfoOf } from '../../authentication/user.js'
 import type { AdmissionAttributes, ResourceIdentity } from '../attributes.js'
@@ -141,7 +140,7 @@ export function parseWebhookResponse(
 /** Decodes a base64 JSON Patch. Returns an error message if it is invalid. */
 function operationsOf(patch: string): Json[] | string {
   try {
-    const operations = parseJson(new TextDecoder().decode(decodeBase64(patch))) ?? []
+    const operations = parseJson(new TextDecoder().decode(Uint8Array.fromBase64(patch))) ?? []
     if (Array.isArray(operations) && operations.every(isMap)) return operations as Json[]
     return `json: cannot unmarshal ${Array.isArray(operations) ? 'an item' : typeof operations} into Go value of type jsonpatch.Patch`
   } catch (error) {

@@ -29,8 +29,7 @@ export const configurationOf = (entry: CacheEntry): Cause => lastChangeOf(entry.
 export function recordFailedCall(ctx: ServerContext, call: FailedWebhookCall): Cause[] {
   if (!ctx.keepsHistory) return []
   const { webhook, entry, pod } = call
-  const recent = recentDecisions.get(entry) ?? new Map()
-  recentDecisions.set(entry, recent)
+  const recent = recentDecisions.getOrInsertComputed(entry, () => new Map())
   const key = `${webhook.name} ${pod}`
   const known = recent.get(key)
   if (known !== undefined && ctx.nowMs - known.atMs < intervalMs) return [known.id]

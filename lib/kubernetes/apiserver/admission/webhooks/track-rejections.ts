@@ -130,7 +130,7 @@ export class WebhookRejections {
   *#expire(): Flow<void> {
     this.#isExpiring = true
     while (this.#rejections.size > 0) {
-      const firstMs = Math.min(...[...this.#rejections.values()].map(({ forgetAtMs }) => forgetAtMs))
+      const firstMs = Math.min(...this.#rejections.values().map(({ forgetAtMs }) => forgetAtMs))
       // A rejection that is recorded meanwhile may be due sooner than these.
       yield* sleep('monotonic', Math.min(forgetClientAfterMs, Math.max(1, firstMs - this.#reader.ctx.nowMs)))
       this.#forget(({ forgetAtMs }) => forgetAtMs <= this.#reader.ctx.nowMs)

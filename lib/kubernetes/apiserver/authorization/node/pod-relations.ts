@@ -91,8 +91,8 @@ export class PodRelations {
     const { key } = entry
     if (this.#nodeByPod.has(key) && this.#nodeByPod.get(key) !== node) this.#remove(key)
     if (node === '') return
-    const pods = this.#nodes.get(node) ?? new Map<string, ReadonlySet<string>>()
-    this.#nodes.set(node, pods.set(key, referencesOfPod(entry.object() as Pod)))
+    const references = referencesOfPod(entry.object() as Pod)
+    this.#nodes.getOrInsertComputed(node, () => new Map()).set(key, references)
     this.#nodeByPod.set(key, node)
   }
 

@@ -6,7 +6,6 @@
 // Until the default roles are in the store, their built-in definitions apply, so that no component waits for them when
 // a cluster starts.
 
-import { addToMultimap } from '../../../../runtime/std/index.js'
 import type { Gates } from '../../../feature-gates/index.js'
 import {
   type Binding,
@@ -154,13 +153,11 @@ export class RoleIndex {
 
   #bind(binding: Binding, subject: Subject): void {
     const { subjects, name } = this.#locateSubject(binding, subject)
-    const subjectEntry = subjects.get(name) ?? { bindings: [] }
-    subjects.set(name, subjectEntry)
+    const subjectEntry = subjects.getOrInsert(name, { bindings: [] })
     subjectEntry.bindings = [...subjectEntry.bindings, { binding, subject }]
     subjectEntry.grants = undefined
     const role = roleOf(binding)
-    const boundSubjects = this.#subjectsByRole.get(role) ?? new Set()
-    this.#subjectsByRole.set(role, boundSubjects.add(subjectEntry))
+    this.#subjectsByRole.getOrInsertComputed(role, () => new Set()).add(subjectEntry)
   }
 
   #unbind(binding: Binding, subject: Subject): void {
@@ -181,8 +178,7 @@ export class RoleIndex {
     { metadata: { namespace = '' } }: Binding,
     subject: Subject
   ): { readonly subjects: Map<string, SubjectEntry>; readonly name: string } {
-    const scope = this.#scopes.get(namespace) ?? { users: new Map(), groups: new Map() }
-    this.#scopes.set(namespace, scope)
+    const scope = this.#scopes.getOrInsertComputed(namespace, () => ({ users: new Map(), groups: new Map() }))
     const name =
       subject.kind === 'ServiceAccount'
         ? serviceAccount(subject.namespace || namespace, subject.name).name
@@ -261,7 +257,7 @@ export class RoleIndex {
       for (const rule of rules ?? []) {
         const grant = { rule, verdict }
         all.push(grant)
-        for (const resource of new Set(rule.resources)) addToMultimap(byResource, resource, grant)
+        for (const resource of new Set(rule.resources)) byResource.getOrInsert(resource, []).push(grant)
       }
     }
     return { all, byResource, nonResource: all.filter(({ rule }) => (rule.nonResourceURLs ?? []).length > 0), missing }

@@ -101,7 +101,7 @@ export function describeRules(parts: readonly PolicyRule[]): string {
     if (existing === undefined) merged.set(key, { ...part, verbs: [...(part.verbs ?? none)] })
     else if (part.nonResourceURLs === undefined) existing.verbs?.push(...(part.verbs ?? none))
   }
-  const texts = new Set([...merged.values()].map(describe))
+  const texts = new Set(merged.values().map(describe))
   return [...texts].sort().join('\n')
 }
 

@@ -3,7 +3,6 @@
 // Unknown fields are skipped, as protobuf requires. Malformed input throws an error.
 
 import { longToNumber, type ProtobufReader } from '../../../../runtime/protobuf/wire.js'
-import { encodeBase64 } from '../../../../runtime/std/index.js'
 import { formatMicroTime, formatTime, type Json, parseJson, setOwn } from '../../../object/index.js'
 import type { FieldDescriptor, MessageDescriptor } from './messages.js'
 
@@ -93,7 +92,7 @@ function readValue(reader: ProtobufReader, { type, message }: FieldDescriptor, d
     case 'm':
       return readMessage(reader, message as MessageDescriptor, depth + 1)
     case 'y':
-      return encodeBase64(reader.bytes())
+      return reader.bytes().toBase64()
     case 'q':
       return readTexts(reader)[0] ?? ''
     case 'l':

@@ -65,7 +65,7 @@ export class MessageTable {
     const message = { fields, byNumber }
     // Register the message before compiling its fields, because some messages are recursive.
     this.#messages.set(model, message)
-    for (const wireField of [...definitions].sort(([a], [b]) => a - b)) {
+    for (const wireField of definitions.toSorted(([a], [b]) => a - b)) {
       const field = this.#compileField(wireField)
       fields.push(field)
       byNumber[field.number] = field

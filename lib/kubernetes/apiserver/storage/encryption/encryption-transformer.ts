@@ -6,7 +6,7 @@
 
 import { type Cipher, cryptoPort } from '../../../../io/crypto/index.js'
 import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
-import { addToMultimap, concatBytes } from '../../../../runtime/std/index.js'
+import { concatBytes } from '../../../../runtime/std/index.js'
 import type { StoreKeyValue, StoreOp } from '../../../../store/storage/index.js'
 import type { Gates } from '../../../feature-gates/index.js'
 import { errors, StatusError } from '../../../object/index.js'
@@ -138,7 +138,7 @@ export class EncryptionTransformer {
       return errors.internalError(
         `unable to transform key ${JSON.stringify(first)}: ${this.decryptErrorOf(first) ?? ''}`
       )
-    const listed = [...keys].sort().slice(0, listedErrorsMax)
+    const listed = keys.toSorted().slice(0, listedErrorsMax)
     const causes = listed.map(key => ({
       reason: 'UnexpectedServerResponse',
       message: corruptObjectMessage(key, this.decryptErrorOf(key)),
@@ -219,7 +219,7 @@ export class EncryptionTransformer {
       if (providers !== identityProviders) this.#lastEncryptedWith.set(kv.key, matching[0]?.prefix ?? '')
       if (text === '') values.set(kv, kv.value)
       else if (matching[0] === undefined) this.#decryptErrors.set(kv.key, noMatchingProviderMessage(providers, text))
-      for (const provider of matching) pendingByProvider.set(provider, [...(pendingByProvider.get(provider) ?? []), kv])
+      for (const provider of matching) pendingByProvider.getOrInsert(provider, []).push(kv)
     }
     // Two providers may have keys with the same name. The first one that decrypts a value wins.
     for (const [provider, batch] of pendingByProvider)
@@ -263,11 +263,7 @@ export class EncryptionTransformer {
     if (service !== undefined) encryptedValues = yield* this.#unwrapDataKeys(service, prefix, kvs)
     else if (cipher !== undefined)
       encryptedValues = kvs.map(kv => ({ kv, bytes: kv.value.subarray(prefix.length), cipher, secret }))
-    const byKey = new Map<string, EncryptedValue<T>[]>()
-    for (const item of encryptedValues) {
-      const name = `${item.cipher} ${item.secret}`
-      addToMultimap(byKey, name, item)
-    }
+    const byKey = Map.groupBy(encryptedValues, item => `${item.cipher} ${item.secret}`)
     for (const batch of byKey.values()) yield* this.#decrypt(batch, values)
   }
 

@@ -9,7 +9,7 @@
 import { type Cipher, cryptoPort } from '../../../../io/crypto/index.js'
 import { localGrpcPort } from '../../../../io/local-grpc/index.js'
 import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
-import { decodeBase64, encodeBase64, hexOf, sha256 } from '../../../../runtime/std/index.js'
+import { sha256 } from '../../../../runtime/std/index.js'
 import { formatTime } from '../../../object/index.js'
 import type { ServerContext } from '../../context/actor-protocol.js'
 import { makeUid } from '../../resources/uid.js'
@@ -161,7 +161,7 @@ export class KmsPlugin {
   *#generateWriteKey(): Flow<WriteKey | string> {
     const key = yield* ask(this.#ctx.port(cryptoPort), this.settings.timeoutMs, 'key')
     if (!key.ok) return key.error.detail
-    const plaintext = decodeBase64(key.value)
+    const plaintext = Uint8Array.fromBase64(key.value)
     const encrypted = yield* this.#call<EncryptedKey>('Encrypt', { plaintext, uid: makeUid(this.#ctx) })
     if (typeof encrypted === 'string') return `failed to encrypt DEK, error: ${encrypted}`
     return validateEncryptedKey(encrypted) || { ...encrypted, secret: key.value }
@@ -194,7 +194,7 @@ export class KmsPlugin {
       this.#hasMissedDecrypt ||= unavailablePattern.test(response)
       return `failed to decrypt DEK, error: ${response}`
     }
-    const secret = encodeBase64(response.plaintext)
+    const secret = response.plaintext.toBase64()
     this.#cacheKey(name, secret)
     return { cipher, secret }
   }
@@ -223,6 +223,6 @@ export const dataKeyIdOf = ({ encryptedDEKSourceType: type, encryptedDEKSource, 
   cacheKeyOf(type, encryptedDEKSource, keyID)
 
 const cacheKeyOf = (type: number, ciphertext: Uint8Array, keyId: string): string =>
-  `${type} ${encodeBase64(ciphertext)} ${keyId}`
+  `${type} ${ciphertext.toBase64()} ${keyId}`
 
-const hashOf = (text: string): string => (text === '' ? '' : `sha256:${hexOf(sha256(text))}`)
+const hashOf = (text: string): string => (text === '' ? '' : `sha256:${sha256(text).toHex()}`)

@@ -1,7 +1,7 @@
 // Indexes the objects under one key prefix by the value of one label or field. Objects with the same value are sorted
 // by key.
 
-import { addToMultimap, binarySearch, getOwn } from '../../../../runtime/std/index.js'
+import { binarySearch, getOwn } from '../../../../runtime/std/index.js'
 import type { CacheEntry } from './entry.js'
 
 export interface IndexSpec {
@@ -34,7 +34,7 @@ export class EntryIndex {
   /** Adds an entry while the index is being built. Entries must be added in key order. */
   add(entry: CacheEntry): void {
     const value = this.#valueOf(entry)
-    if (value !== undefined) addToMultimap(this.#entries, value, entry)
+    if (value !== undefined) this.#entries.getOrInsert(value, []).push(entry)
   }
 
   apply({
@@ -56,9 +56,8 @@ export class EntryIndex {
       if (entries.length === 0) this.#entries.delete(old)
     }
     if (value === undefined) return
-    const entries = this.#entries.get(value) ?? []
+    const entries = this.#entries.getOrInsert(value, [])
     entries.splice(lowerBound(entries, key), old === value ? 1 : 0, entry)
-    this.#entries.set(value, entries)
   }
 
   #valueOf(entry: CacheEntry): string | undefined {

@@ -11,7 +11,6 @@
 // store does not respond for half a minute, all watches end, and the cache is loaded again once the store is back.
 
 import { type DeferredReply, type Flow, reject, sleep } from '../../../../runtime/actor/index.js'
-import { addToMultimap } from '../../../../runtime/std/index.js'
 import type { CacheRevision } from '../../context/actor-protocol.js'
 import { registryRoot } from '../../resources/catalogue.js'
 import type { StoreClient } from '../store-client.js'
@@ -284,7 +283,7 @@ export class CacheReflector {
     const changes = new Map<Cacher, CacheEvent[]>()
     for (const batch of batches) {
       this.#cache.apply(batch, this.#callbacks.nowMs, (cacher, event) => {
-        addToMultimap(changes, cacher, event)
+        changes.getOrInsert(cacher, []).push(event)
       })
     }
     if (changes.size > 0) this.#callbacks.onChanged(changes)

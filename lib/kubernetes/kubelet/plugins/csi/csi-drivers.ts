@@ -8,7 +8,7 @@
 import type { FoldersProtocol } from '../../../../io/driver-directories/index.js'
 import type { LocalGrpcProtocol } from '../../../../io/local-grpc/index.js'
 import { ask, type Flow, type Ref, sleep } from '../../../../runtime/actor/index.js'
-import { decodeBase64, setOwn } from '../../../../runtime/std/index.js'
+import { setOwn } from '../../../../runtime/std/index.js'
 import { type ApiClient, type ClientContext, isNotFound, resources } from '../../../client/index.js'
 import type { Gates } from '../../../feature-gates/index.js'
 import type { CSIDriver, SecretReference } from '../../../kinds/index.js'
@@ -383,7 +383,7 @@ export class CsiDrivers implements PluginHandler {
     }
     return Object.entries(found.value.data ?? {}).map(([key, value]) => ({
       key,
-      value: decoder.decode(decodeBase64(value))
+      value: decoder.decode(Uint8Array.fromBase64(value))
     }))
   }
 

@@ -104,7 +104,7 @@ const withoutCount = ({ allocatable: _, ...entry }: CSINodeDriver): CSINodeDrive
 
 function isSame(a: CSINodeDriver, b: CSINodeDriver): boolean {
   const fingerprint = ({ nodeID, allocatable, topologyKeys = [] }: CSINodeDriver): string =>
-    JSON.stringify([nodeID, allocatable?.count ?? 0, [...topologyKeys].sort()])
+    JSON.stringify([nodeID, allocatable?.count ?? 0, topologyKeys.toSorted()])
   return fingerprint(a) === fingerprint(b)
 }
 

@@ -116,10 +116,12 @@ export class DraDrivers implements PluginHandler {
     const error = missing === undefined ? undefined : `DRA driver ${missing} is not registered`
     if (error !== undefined && !isRunning) return error
     // A force-deleted pod may still be using an older claim with the same name.
-    const old = [...this.#prepared.values()].find(
-      candidate =>
-        candidate.claim.namespace === namespace && candidate.claim.name === name && candidate.claim.uid !== uid
-    )
+    const old = this.#prepared
+      .values()
+      .find(
+        candidate =>
+          candidate.claim.namespace === namespace && candidate.claim.name === name && candidate.claim.uid !== uid
+      )
     if (old !== undefined) {
       return `old ResourceClaim with same name ${name} and different UID ${old.claim.uid} still exists (previous pod force-deleted?!)`
     }
@@ -174,9 +176,7 @@ export class DraDrivers implements PluginHandler {
     name: string,
     request?: string
   ): readonly { readonly driver: string; readonly device: PreparedDevice }[] {
-    const prepared = [...this.#prepared.values()].find(
-      ({ claim }) => claim.namespace === namespace && claim.name === name
-    )
+    const prepared = this.#prepared.values().find(({ claim }) => claim.namespace === namespace && claim.name === name)
     return [...(prepared?.devices ?? [])].flatMap(([driver, devices = []]) =>
       devices.filter(device => matchesRequest(device, request)).map(device => ({ driver, device }))
     )

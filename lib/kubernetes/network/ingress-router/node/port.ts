@@ -159,9 +159,9 @@ class Router {
     const [certificate] = [...bestHostMatches(this.#table.certificates, name), ...this.#table.certificates]
     if (certificate === undefined) return done(new Error(`no certificate for ${name}`))
     try {
-      const context =
-        this.#contexts.get(certificate) ?? createSecureContext({ cert: certificate.certPem, key: certificate.keyPem })
-      this.#contexts.set(certificate, context)
+      const context = this.#contexts.getOrInsertComputed(certificate, () =>
+        createSecureContext({ cert: certificate.certPem, key: certificate.keyPem })
+      )
       done(null, context)
     } catch (error) {
       done(error as Error)

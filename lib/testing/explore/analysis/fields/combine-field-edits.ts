@@ -5,7 +5,6 @@
 // edits, because one field that the operator notices makes it copy the others too.
 
 import { type ApiObject, deepEqual } from '../../../../kubernetes/object/index.js'
-import { addToMultimap } from '../../../../runtime/std/index.js'
 import { applyFieldEdit, type FieldEdit } from './generate-field-edits.js'
 import { childOf, type FieldPath, type FieldSchema, withValue } from './schema.js'
 
@@ -23,7 +22,7 @@ export function combineFieldEdits(sample: ApiObject, schema: FieldSchema, edits:
       group !== undefined &&
       deepEqual(applyFieldEdit(sample, schema, path, values[0]), withValue(sample, path, values[0]))
     )
-      addToMultimap(groups, `${group} ${rootOf(sample, path)}`, edit)
+      groups.getOrInsert(`${group} ${rootOf(sample, path)}`, []).push(edit)
   }
   return [...groups.values()]
     .filter(members => members.length >= membersMin)

@@ -5,7 +5,6 @@
 
 import type { HistoryEntry } from '../../../../kubernetes/apiserver/index.js'
 import type { ApiObject } from '../../../../kubernetes/object/index.js'
-import { addToMultimap } from '../../../../runtime/std/index.js'
 import { describeWrite } from '../offending-write.js'
 import { type Oracle, type StepContext, type Symptom, symptomId } from '../oracle.js'
 import type { StoreChange } from '../recorded-run.js'
@@ -37,7 +36,7 @@ function findWriteLoops({ normalized, phase }: StepContext, changes: readonly St
   const writes = new Map<string, HistoryEntry[]>()
   for (const change of changes) {
     const [lifetime, write] = [normalized.lifetimeOf(change.object), normalized.unignoredWriteOf(change)]
-    if (lifetime !== undefined && write !== undefined) addToMultimap(writes, lifetime.key, write)
+    if (lifetime !== undefined && write !== undefined) writes.getOrInsert(lifetime.key, []).push(write)
   }
   const allowed = dailyWritesMax * Math.max(1, Math.round(phase.ms / dayMs))
   return [...writes].flatMap(([key, objectWrites]): Symptom[] => {

@@ -56,7 +56,8 @@ export const commandsOracle: Oracle = context => {
  * meant to be repeated.
  */
 function isRoutine({ reference }: StepContext, command: string): boolean {
-  return [...reference.steps.values()]
+  return reference.steps
+    .values()
     .map(({ samples }) => samples.map(({ normalized, step }) => normalized.commands(step).get(command)?.times ?? 0))
     .some(times => times.some(count => count > 1 || count !== times[0]))
 }

@@ -1,6 +1,5 @@
 // Detects a step that does not end, because the cluster never settles or the API keeps rejecting the step.
 
-import { addToMultimap } from '../../../../runtime/std/index.js'
 import type { NormalizedRun } from '../normalized-run.js'
 import { type Oracle, type Symptom, symptomId } from '../oracle.js'
 import type { RunPhase } from '../recorded-run.js'
@@ -11,7 +10,7 @@ export const unsettledOracle: Oracle = ({ normalized, phase, expected }) =>
 export function unsettledSymptom(normalized: NormalizedRun, phase: RunPhase): Symptom {
   const writes = new Map<string, number[]>()
   for (const request of phase.requests)
-    if (request.changed) addToMultimap(writes, normalized.formatRequest(request), request.sequence)
+    if (request.changed) writes.getOrInsert(normalized.formatRequest(request), []).push(request.sequence)
   const [write, sequences] = [...writes].sort(([, a], [, b]) => b.length - a.length)[0] ?? []
   const title = 'The operator never settles'
   const line = write === undefined ? title : `${write}: ${sequences?.length} times`

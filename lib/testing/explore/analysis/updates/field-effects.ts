@@ -25,6 +25,6 @@ export function hasEffect(
   return (
     differencesFromFreshStart({ ...reference, maskedFields }, [original], edited).some(
       item => item.path?.startsWith('.status') || !(isUserKey(edited, item.key) || mayBeDigest(item))
-    ) || ![...edited.normalized.commands(edited.step).keys()].every(isUsual)
+    ) || !edited.normalized.commands(edited.step).keys().every(isUsual)
   )
 }

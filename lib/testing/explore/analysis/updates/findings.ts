@@ -1,7 +1,7 @@
 // Merges the results of update plans into findings and notes. Two symptoms share a finding only if the runs suggest one
 // cause.
 
-import { addToMultimap, definedFieldsOf } from '../../../../runtime/std/index.js'
+import { definedFieldsOf } from '../../../../runtime/std/index.js'
 import { type Finding, linesMax, shorten } from '../findings.js'
 import type { StateDifference } from '../oracle.js'
 import { workloadKindPattern } from '../oracles/benign-differences.js'
@@ -38,8 +38,8 @@ export function mergeUpdateFindings(
   const causeOf = findCauses(observations.flatMap(bugSymptomsOf), updatedKeys)
   for (const observation of observations) {
     for (const symptom of bugSymptomsOf(observation)) {
-      if (!causesById.has(symptom.id)) causesById.set(symptom.id, causeOf(symptom))
-      addToMultimap(bugs, causesById.get(symptom.id) as string, { observation, symptom })
+      const cause = causesById.getOrInsertComputed(symptom.id, () => causeOf(symptom))
+      bugs.getOrInsert(cause, []).push({ observation, symptom })
     }
   }
   // Objects that go wrong in exactly the same updates share a cause, such as labels that are only set at creation.
@@ -49,10 +49,10 @@ export function mergeUpdateFindings(
     const updates = [...new Set(sightings.map(item => observations.indexOf(item.observation)))]
     const { key, path } = symptom.difference ?? {}
     const scope = observation.isOneField ? '' : (path ?? key)
-    addToMultimap(groups, key === undefined ? cause : `${updates} ${scope} ${isLeftOver(symptom)}`, sightings)
+    groups.getOrInsert(key === undefined ? cause : `${updates} ${scope} ${isLeftOver(symptom)}`, []).push(sightings)
   }
   return [
-    ...[...groups.values()].map(group => findingOf(group.flat(), updatedKeys)),
+    ...groups.values().map(group => findingOf(group.flat(), updatedKeys)),
     ...groupNotes(observations).map(sightings =>
       noteOf(findingOf(sightings, updatedKeys), (sightings[0] as Sighting).symptom)
     )
@@ -71,7 +71,7 @@ function groupNotes(observations: readonly UpdateObservation[]): Sighting[][] {
     for (const symptom of symptoms.filter(({ isBlocked }) => isBlocked || !hasBug)) {
       const { excuse, difference, cause } = symptom.isBlocked ? symptom : (symptoms[0] as UpdateSymptom)
       const scope = `${difference?.key} ${symptom.isBlocked && isLeftOver(symptom)}`
-      addToMultimap(notes, excuse === undefined ? cause : `${scope} ${excuse.replace(/:.*/s, '')}`, {
+      notes.getOrInsert(excuse === undefined ? cause : `${scope} ${excuse.replace(/:.*/s, '')}`, []).push({
         observation,
         symptom
       })

@@ -1,7 +1,6 @@
 // Decides which symptoms of different updates have one cause, from what all updates together have shown about an
 // object.
 
-import { addToMultimap } from '../../../../runtime/std/index.js'
 import { isExtra } from '../differences-from-reference.js'
 import { inMetadata } from './update-comparison.js'
 import type { UpdateSymptom } from './update-versus-fresh-diff.js'
@@ -36,10 +35,10 @@ export function findCauses(
 ): (symptom: UpdateSymptom) => string {
   const byField = new Map<string | undefined, UpdateSymptom[]>()
   for (const symptom of all)
-    if (symptom.oracle === 'update') addToMultimap(byField, symptom.fieldCause ?? symptom.cause, symptom)
+    if (symptom.oracle === 'update') byField.getOrInsert(symptom.fieldCause ?? symptom.cause, []).push(symptom)
   const unremoved = new Map<string | undefined, (string | undefined)[]>()
   for (const [field, symptoms] of byField)
-    if (symptoms.every(isUnremoved)) addToMultimap(unremoved, symptoms[0]?.difference?.key, field)
+    if (symptoms.every(isUnremoved)) unremoved.getOrInsert(symptoms[0]?.difference?.key, []).push(field)
   return own => {
     // A broken value that stays is no bug of recovery if a working value stays too.
     const working = own.oracle === 'recovery' ? byField.get(own.fieldCause) : undefined

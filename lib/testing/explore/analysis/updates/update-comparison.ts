@@ -34,8 +34,7 @@ export function differencesFromFreshStart(
   fresh: UpdateComparison['fresh'],
   { state }: StepSample
 ): StateDifference[] {
-  const isOptional = (field: string): boolean =>
-    [...reference.steps.values()].some(expected => expected.isOptional(field))
+  const isOptional = (field: string): boolean => reference.steps.values().some(expected => expected.isOptional(field))
   return differencesOf(reference, { samples: fresh, isOptional }, state).filter(item =>
     fresh.every(sample => valueIn(sample, item) === item.expected)
   )

@@ -44,9 +44,9 @@ export class GoSources {
   }
 
   isGenerated(each: GoFunction): boolean {
-    const verdict = this.#verdicts.get(each.file) ?? isGeneratedGoFile(pathInModule(each), this.#read(each.file))
-    this.#verdicts.set(each.file, verdict)
-    return verdict
+    return this.#verdicts.getOrInsertComputed(each.file, () =>
+      isGeneratedGoFile(pathInModule(each), this.#read(each.file))
+    )
   }
 
   #read(file: string): string | undefined {

@@ -129,7 +129,7 @@ export class MetricReader {
     this.#unread.delete(address)
     if (baseline === undefined) return undefined
     // A sum falls if a component drops samples, as when a flood reuses an ID. The increase is then unknown.
-    if ([...baseline.totals].some(([key, total]) => (totals.get(key) ?? 0) < total)) return undefined
+    if (baseline.totals.entries().some(([key, total]) => (totals.get(key) ?? 0) < total)) return undefined
     const seconds = (atMs - baseline.atMs) / 1000
     return new Map([...totals].map(([key, total]) => [key, (total - (baseline.totals.get(key) ?? 0)) / seconds]))
   }
@@ -169,7 +169,7 @@ export class MetricReader {
 
   #rememberLabels(labels: MetricSample['labels']): void {
     for (const [name, value] of Object.entries(labels))
-      this.#seenLabels.set(name, (this.#seenLabels.get(name) ?? new Set<string>()).add(value))
+      this.#seenLabels.getOrInsertComputed(name, () => new Set()).add(value)
   }
 }
 

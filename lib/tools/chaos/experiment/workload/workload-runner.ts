@@ -124,7 +124,7 @@ export class WorkloadRunner {
   *awaitWrites(count: number, withinMs: number, lost: readonly string[] = []): Task<ConditionResult> {
     const { host, workload } = this.context
     const total = (): number =>
-      [...this.#acknowledgedByNode].reduce((sum, [node, writes]) => (lost.includes(node) ? sum : sum + writes), 0)
+      this.#acknowledgedByNode.entries().reduce((sum, [node, writes]) => (lost.includes(node) ? sum : sum + writes), 0)
     const before = total()
     for (const deadlineMs = host.nowMs() + withinMs; total() < before + count; yield) {
       if ((this.#client as WorkloadClient).history.length >= operationsMax)

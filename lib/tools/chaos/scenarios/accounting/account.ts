@@ -1,7 +1,7 @@
 // Gives each object of the manifests one status. A workload, Service or route that no check has vouched for counts as
 // untested, so a gap in the checks cannot become a pass.
 
-import { addToMultimap, firstNames } from '../../../../runtime/std/index.js'
+import { firstNames } from '../../../../runtime/std/index.js'
 import { type Finding, mergeFindings } from '../../../findings/index.js'
 import type { ManifestObject } from '../../../manifests/index.js'
 import { objectName } from '../../diagnosis/index.js'
@@ -55,8 +55,7 @@ export function accountFor(objects: readonly ManifestObject[], entries: readonly
   for (const name of objects.filter(mustBeExercised).map(objectName))
     if (!vouched.has(name)) gaps.untested(name, `Nothing exercised ${name}.`)
   const all = [...entries, ...gaps.entries]
-  const byObject = new Map<string, LedgerEntry[]>()
-  for (const entry of all) addToMultimap(byObject, entry.object, entry)
+  const byObject = Map.groupBy(all, entry => entry.object)
   return {
     objects: [...new Map(objects.map(object => [objectName(object), object]))].map(([name, object]) =>
       summarize(object, byObject.get(name) ?? [])
@@ -96,7 +95,7 @@ export function describeIdleObjects(entries: readonly LedgerEntry[]): string[] {
   // Objects share a sentence if it differs only in their names.
   const byPattern = new Map<string, string[]>()
   for (const { object, text } of idle)
-    if (text !== undefined) addToMultimap(byPattern, text.replace(object, 'OBJECT'), object)
+    if (text !== undefined) byPattern.getOrInsert(text.replace(object, 'OBJECT'), []).push(object)
   const sentences = [...byPattern].map(([pattern, [first = '', ...others]]) => {
     const likewise = others.length === 0 ? '' : ` Likewise: ${firstNames(others, listedNamesMax)}.`
     return pattern.replace('OBJECT', () => first) + likewise

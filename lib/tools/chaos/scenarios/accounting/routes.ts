@@ -47,7 +47,7 @@ function* checkRoute(
   // The AWS load balancer controller takes such a backend from an annotation.
   if (backend.service === undefined || backend.service.port?.name === 'use-annotation')
     return untested('does not lead to a Service')
-  const service = [...check.backends.keys()].find(each => serviceName(each) === backendName(route))
+  const service = check.backends.keys().find(each => serviceName(each) === backendName(route))
   if (service === undefined) return void recordMissingService(check, route, all)
   if (!ledger.isExercised(serviceName(service))) return void ledger.untestedWith(name, serviceName(service))
   const wanted = backend.service.port

@@ -53,7 +53,7 @@ export function judgeTrial(trial: Trial): TrialResult {
   const added: Patch[] = []
   const unrelated: string[] = []
   const reject = (suspects: readonly Patch[], reason: string): void => {
-    for (const { findingId: id } of suspects) if (!rejections.has(id)) rejections.set(id, reason)
+    for (const { findingId: id } of suspects) rejections.getOrInsert(id, reason)
   }
   const known = new Set([
     ...before.flatMap(idsOf),

@@ -48,8 +48,7 @@ export class Placeholders {
     const object = { apiVersion, kind, metadata: { name: name ?? '', ...(namespace && { namespace }) }, ...fields }
     const key = objectName(object)
     if (!name || builtIn.test(key) || this.#written.has(key)) return undefined
-    if (!this.#supplied.has(key)) this.#supplied.set(key, object)
-    return this.#supplied.get(key)
+    return this.#supplied.getOrInsert(key, object)
   }
 }
 

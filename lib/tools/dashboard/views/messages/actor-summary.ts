@@ -69,9 +69,7 @@ export function currentFactsOf(history: ClusterHistory, { actor, address, facts 
 function peersOf(history: ClusterHistory, address: string, us: number, spanUs: number): PeerTraffic[] {
   const peers = new Map<string, { address: string; sent: number; received: number }>()
   const peerFor = (name: string) => {
-    const found = peers.get(name) ?? { address: name, sent: 0, received: 0 }
-    peers.set(name, found)
-    return found
+    return peers.getOrInsert(name, { address: name, sent: 0, received: 0 })
   }
   for (const { from, to, sentUs, atUs, isLost } of history.messagesBetween(us - spanUs, us)) {
     if (from === address && sentUs >= us - spanUs) peerFor(to).sent++

@@ -2,7 +2,6 @@
 // writes, the actor starts and the selected message. Similar writes are merged into one step.
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
-import { addToMultimap } from '../../../../runtime/std/index.js'
 import type { MessageRecord } from '../../../../runtime/trace/index.js'
 import { createNameShortener, type NameShortener } from '../shorten-actor-names.js'
 import type { CausalChain } from './causal-chain.js'
@@ -120,13 +119,11 @@ function isCreation(history: ClusterHistory, { key, revision }: RequestEffect): 
 
 /** Groups the writes by sender, verb, resource and subresource. */
 function groupSimilarWrites(writes: readonly Write[]): [Write, ...Write[]][] {
-  const groups = new Map<string, [Write, ...Write[]]>()
-  for (const write of writes) {
-    const { verb, resource, subresource } = write.call
-    const kind = `${write.message.from} ${verb} ${resource} ${subresource}`
-    addToMultimap(groups, kind, write)
-  }
-  return [...groups.values()]
+  const groups = Map.groupBy(
+    writes,
+    ({ message, call }) => `${message.from} ${call.verb} ${call.resource} ${call.subresource}`
+  )
+  return [...groups.values()] as [Write, ...Write[]][]
 }
 
 function mergeIntoStep(history: ClusterHistory, group: readonly [Write, ...Write[]], name: NameShortener): ChainStep {

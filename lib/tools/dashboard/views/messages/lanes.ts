@@ -6,7 +6,6 @@
 // that are much busier than the rest.
 
 import { actorNameOf, isOutsideCluster, machineOf } from '../../../../observability/history/story/index.js'
-import { addToMultimap } from '../../../../runtime/std/index.js'
 import { compareNatural } from '../formatting.js'
 
 export interface Lane {
@@ -66,8 +65,7 @@ const busyFactorMin = 8 // An actor counts as busy if it has this many times the
  * rest.
  */
 function findNumerousActors(traffic: MessageCounts, pinned: ReadonlySet<string>, lanesMax: number): Set<string> {
-  const kinds = new Map<string, string[]>()
-  for (const actor of traffic.keys()) addToMultimap(kinds, actorNameOf(actor), actor)
+  const kinds = Map.groupBy(traffic.keys(), actor => actorNameOf(actor))
   const trafficOf = (actor: string): number => traffic.get(actor) ?? 0
   const numerous = new Set<string>()
   for (const sameKind of kinds.values()) {

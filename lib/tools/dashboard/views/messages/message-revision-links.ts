@@ -23,7 +23,7 @@ export interface RevisionRange {
 export function watchRevisionsOf({ kind, text }: MessageRecord): RevisionRange | undefined {
   const [, revision, events = ''] = kind === 'items' ? (watchBatchPattern.exec(text) ?? []) : []
   if (revision === undefined) return undefined
-  const count = [...events.matchAll(/(?:^|, )(\d+) [a-z]+/g)].reduce((sum, [, number]) => sum + Number(number), 0)
+  const count = events.matchAll(/(?:^|, )(\d+) [a-z]+/g).reduce((sum, [, number]) => sum + Number(number), 0)
   return { first: Number(revision) - Math.max(1, count) + 1, last: Number(revision) }
 }
 

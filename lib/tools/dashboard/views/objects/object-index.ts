@@ -10,7 +10,7 @@ import {
   type OwnershipNode
 } from '../../../../kubernetes/health/index.js'
 import { matchesLabels, selectorOfMap } from '../../../../kubernetes/object/index.js'
-import { addToMultimap, formatCount } from '../../../../runtime/std/index.js'
+import { formatCount } from '../../../../runtime/std/index.js'
 import type { ObjectRecord, TracedObject } from '../../../../runtime/trace/index.js'
 
 export interface ObjectTreeNode {
@@ -50,9 +50,9 @@ export class ObjectIndex {
   #put(item: OwnershipNode): void {
     const { key, object } = item
     this.#byKey.set(key, item)
-    addToMultimap(this.#byKind, object.kind, item)
-    if (object.kind === 'Pod' && object.spec?.nodeName) addToMultimap(this.#byNode, object.spec.nodeName, item)
-    if (object.kind === 'EndpointSlice') addToMultimap(this.#slices, serviceOf(object), item)
+    this.#byKind.getOrInsert(object.kind, []).push(item)
+    if (object.kind === 'Pod' && object.spec?.nodeName) this.#byNode.getOrInsert(object.spec.nodeName, []).push(item)
+    if (object.kind === 'EndpointSlice') this.#slices.getOrInsert(serviceOf(object), []).push(item)
   }
 
   /** Indexes the Events on first use. They have neither owners nor dependents. */
@@ -60,7 +60,7 @@ export class ObjectIndex {
     this.#cachedEventItems ??= this.#eventRecords.flatMap(({ key, object, atUs }) => {
       if (object === null) return []
       const item = createOwnershipNode(key, object, atUs)
-      addToMultimap(this.#events, (object.involvedObject ?? object.regarding)?.uid ?? '', item)
+      this.#events.getOrInsert((object.involvedObject ?? object.regarding)?.uid ?? '', []).push(item)
       return [item]
     })
     return this.#cachedEventItems
@@ -106,7 +106,7 @@ export class ObjectIndex {
     // A kubelet uses its node's name as the UID in Events, because it may not know the real UID yet.
     const all =
       kind === 'Node' && metadata.uid !== metadata.name ? [...byUid, ...(this.#events.get(metadata.name) ?? [])] : byUid
-    return [...all].sort((a, b) => b.atUs - a.atUs)
+    return all.toSorted((a, b) => b.atUs - a.atUs)
   }
 
   /**

@@ -260,13 +260,11 @@ function searchRows(objects: ObjectIndex, items: readonly OwnershipNode[], terms
 const searchTexts = new WeakMap<object, string>()
 
 function searchTextOf({ object, health }: OwnershipNode): string {
-  let text = searchTexts.get(object)
-  if (text !== undefined) return text
-  const { name, namespace = '', labels = {} } = object.metadata
-  const pairs = Object.entries(labels as Record<string, string>).map(([label, value]) => `${label}=${value}`)
-  text = [object.kind, `${namespace}/${name}`, ...pairs, health.text, health.reason].join(' ').toLowerCase()
-  searchTexts.set(object, text)
-  return text
+  return searchTexts.getOrInsertComputed(object, () => {
+    const { name, namespace = '', labels = {} } = object.metadata
+    const pairs = Object.entries(labels as Record<string, string>).map(([label, value]) => `${label}=${value}`)
+    return [object.kind, `${namespace}/${name}`, ...pairs, health.text, health.reason].join(' ').toLowerCase()
+  })
 }
 
 export interface HealthCounts {

@@ -65,7 +65,7 @@ export function findCampaigns(history: ClusterHistory, fromUs: number, toUs: num
   for (const request of requests) {
     const { from, sentUs } = request.message
     const key = `${from} ${request.type} ${request.term} ${sentUs}`
-    rounds.set(key, [...(rounds.get(key) ?? []), request])
+    rounds.getOrInsert(key, []).push(request)
   }
   const campaigns: Campaign[] = []
   for (const round of rounds.values())

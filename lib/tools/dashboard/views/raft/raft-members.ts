@@ -89,11 +89,9 @@ export const termOfEntry = (member: RaftMember | undefined, index: number): numb
 const parsedVotesCache = new WeakMap<MessageRecord, readonly VoteMessage[]>()
 
 export function votesIn(message: MessageRecord): readonly VoteMessage[] {
-  const votes =
-    parsedVotesCache.get(message) ??
+  return parsedVotesCache.getOrInsertComputed(message, () =>
     parseRaftSummary(message.text).flatMap(vote => (/vote/i.test(vote.type) ? [{ ...vote, message }] : []))
-  parsedVotesCache.set(message, votes)
-  return votes
+  )
 }
 
 /** Returns the most recent election messages that were sent up to the given time, in order of arrival. */

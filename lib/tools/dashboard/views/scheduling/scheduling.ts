@@ -91,13 +91,10 @@ export function explainScheduling(history: ClusterHistory, key: string, us: numb
   const other = otherScheduler(before)
   if (other !== undefined)
     return { ...base, sentences: [`${other} bound the pod. The dashboard cannot explain its decisions.`] }
-  let report = reportCache.get(version)
-  if (report === undefined) {
+  return reportCache.getOrInsertComputed(version, () => {
     const { explanation, nominated } = runScheduler(before, objectsStoredBefore(history, version))
-    report = { ...base, ...buildTable(explanation, node), sentences: explainChoice(explanation, node, nominated) }
-    reportCache.set(version, report)
-  }
-  return report
+    return { ...base, ...buildTable(explanation, node), sentences: explainChoice(explanation, node, nominated) }
+  })
 }
 
 interface Binding {
@@ -235,7 +232,7 @@ function buildTable(
   chosen: string
 ): Pick<SchedulingReport, 'candidates' | 'rows' | 'others'> {
   const filteredOut = [...new Set(plugins.flatMap(({ rejections }) => [...rejections.keys()]))].sort()
-  const fit = [...feasible].sort((a, b) => (totals.get(b) ?? 0) - (totals.get(a) ?? 0) || (a < b ? -1 : 1))
+  const fit = feasible.toSorted((a, b) => (totals.get(b) ?? 0) - (totals.get(a) ?? 0) || (a < b ? -1 : 1))
   const order = [...new Set([...(chosen === '' ? [] : [chosen]), ...fit, ...filteredOut])]
   const displayed = order.slice(0, candidatesMax)
   const filteredOutSet = new Set(filteredOut)

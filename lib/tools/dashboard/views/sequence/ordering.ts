@@ -5,7 +5,6 @@
 // state, a short note marks the arrival.
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
-import { addToMultimap } from '../../../../runtime/std/index.js'
 import type { MessageRecord } from '../../../../runtime/trace/index.js'
 import type { ActorRow, FaultRow, MessageRow, SequenceRow } from './rows.js'
 import { batchUsMax, turnUsMax } from './violation-causes.js'
@@ -75,8 +74,8 @@ function positionRows(messages: readonly MessageRecord[], rows: readonly (ActorR
   const arrivals = new Map<string, number[]>()
   const sends = new Map<string, number[]>()
   for (const { from, to, sentUs, atUs, isLost } of messages) {
-    addToMultimap(sends, from, sentUs)
-    if (isLost !== true) addToMultimap(arrivals, to, atUs)
+    sends.getOrInsert(from, []).push(sentUs)
+    if (isLost !== true) arrivals.getOrInsert(to, []).push(atUs)
   }
   const [arrivedUs, sentUs] = [arrivals, sends].map(
     all => new Map([...all].map(([address, times]) => [address, new Set(times)]))

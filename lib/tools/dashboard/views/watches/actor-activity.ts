@@ -3,7 +3,6 @@
 import { type ActorActivity, type CacheQuery, describeActivity } from '../../../../kubernetes/health/index.js'
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
 import type { ActorInspection } from '../../../../runtime/actor/index.js'
-import { addToMultimap } from '../../../../runtime/std/index.js'
 import type { TracedObject } from '../../../../runtime/trace/index.js'
 import { exclusionOf, resourceOf, watchQueryOf } from './watch-query.js'
 
@@ -26,7 +25,7 @@ function lastChangesByResource(history: ClusterHistory): Map<string, LastChange[
   const changes = new Map<string, LastChange[]>()
   for (const { key, revision, object: last } of history.objectRecordsAt(history.untilUs)) {
     const object = last ?? history.objectVersions(key).findLast(version => version.object !== null)?.object
-    if (object) addToMultimap(changes, resourceOf(object.kind), { revision, object, isDeletion: last === null })
+    if (object) changes.getOrInsert(resourceOf(object.kind), []).push({ revision, object, isDeletion: last === null })
   }
   return changes
 }

@@ -2,7 +2,6 @@
 // its own. The groups depend on the whole record and not on the displayed time, so they stay in place during playback.
 
 import { actorNameOf, machineOf } from '../../../../observability/history/story/index.js'
-import { addToMultimap } from '../../../../runtime/std/index.js'
 import { compareNatural } from '../formatting.js'
 import type { FanOut, Receiver } from './fan-out.js'
 import { pluralOf } from './watch-query.js'
@@ -32,7 +31,9 @@ export function groupWatchers(fanOut: FanOut, receivers: readonly Receiver[], un
   const alike = new Map<string, Receiver[]>()
   for (const receiver of receivers) {
     const { watcher } = receiver
-    addToMultimap(alike, `${roleOf(watcher)} ${watcher.isExternal} ${fateOf(fanOut, receiver, untilUs)}`, receiver)
+    alike
+      .getOrInsert(`${roleOf(watcher)} ${watcher.isExternal} ${fateOf(fanOut, receiver, untilUs)}`, [])
+      .push(receiver)
   }
   const groups = [...alike.values()].flatMap(group => splitOutliers(group, fanOut.committedUs)).flatMap(splitFew)
   return groups.sort(compareGroups)

@@ -29,8 +29,7 @@ const linkOf = (from: string, to: string): string => `${machineOf(from)}>${machi
 
 export function isCut(history: ClusterHistory, from: string, to: string, us: number): boolean {
   const network = history.networkAt(us)
-  const cuts = cutSets.get(network) ?? new Set(network.cuts)
-  cutSets.set(network, cuts)
+  const cuts = cutSets.getOrInsertComputed(network, () => new Set(network.cuts))
   return cuts.has(linkOf(from, to)) || cuts.has(linkOf(to, from))
 }
 

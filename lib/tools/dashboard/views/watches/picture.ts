@@ -2,7 +2,6 @@
 // and each group of writes that followed. Nothing after that moment is drawn.
 
 import { formatNameList } from '../../../../observability/history/story/index.js'
-import { addToMultimap } from '../../../../runtime/std/index.js'
 import type { Arrival } from './arrivals.js'
 import type { FanOut, Progress, Receiver } from './fan-out.js'
 import { formatNumber, groupWatchers, nameGroup } from './grouping.js'
@@ -107,10 +106,11 @@ export class FanOutLayout {
   }
 
   #marksOf(times: readonly number[]): PictureRow['marks'] {
-    const bins = new Map<number, number[]>()
-    for (const position of times.map(us => this.#positionOf(us)))
-      addToMultimap(bins, Math.floor(position * markBins), position)
-    const countMax = Math.max(...[...bins.values()].map(({ length }) => length))
+    const bins = Map.groupBy(
+      times.map(us => this.#positionOf(us)),
+      position => Math.floor(position * markBins)
+    )
+    const countMax = Math.max(...bins.values().map(({ length }) => length))
     return [...bins.values()].map(bin => ({ position: bin[0] as number, weight: bin.length / countMax }))
   }
 
@@ -199,8 +199,7 @@ export class FanOutLayout {
 }
 
 function groupEffects(effects: readonly Effect[]): Effect[][] {
-  const groups = new Map<string, Effect[]>()
-  for (const effect of effects) addToMultimap(groups, `${likenessOf(effect.write)} ${effect.isBatch}`, effect)
+  const groups = Map.groupBy(effects, effect => `${likenessOf(effect.write)} ${effect.isBatch}`)
   return [...groups.values()]
 }
 

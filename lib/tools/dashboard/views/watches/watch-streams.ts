@@ -4,7 +4,6 @@
 // server is a watcher too, of the store. Any message may be missing from the record, or may lack its contents.
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
-import { addToMultimap } from '../../../../runtime/std/index.js'
 import { type MessageRecord, parseWatchEventSummary, type WatchRecord } from '../../../../runtime/trace/index.js'
 import { parseWatchRequest, resourceOf, type WatchQuery, type WatchRequest, watchQueryOf } from './watch-query.js'
 
@@ -161,9 +160,7 @@ export class WatchIndex {
   }
 
   #numbersOf(consumer: string): Map<number, ActorStream> {
-    const numbers = this.#byNumber.get(consumer) ?? new Map<number, ActorStream>()
-    this.#byNumber.set(consumer, numbers)
-    return numbers
+    return this.#byNumber.getOrInsertComputed(consumer, () => new Map())
   }
 
   #addStream(consumer: string, server: string, openedUs: number, request?: MessageRecord): ActorStream {
@@ -187,7 +184,8 @@ export class WatchIndex {
       const diedUs = this.#deathAfter(name, openedUs)
       const resource = stream.query?.resource ?? resourceIn(batches)
       if (resource === undefined) {
-        for (const us of [openedUs, ...batches.map(({ atUs }) => atUs)]) addToMultimap(this.#unassignedUs, name, us)
+        for (const us of [openedUs, ...batches.map(({ atUs }) => atUs)])
+          this.#unassignedUs.getOrInsert(name, []).push(us)
         continue
       }
       const siblingKey = `${name} ${diedUs} ${resource}`
@@ -200,8 +198,8 @@ export class WatchIndex {
       if (watcher === undefined) {
         watcher = { name, isExternal: false, query, streams: [], diedUs }
         watchers.set(key, watcher)
-        addToMultimap(siblings, siblingKey, watcher)
-        addToMultimap(this.#byResource, resource, watcher)
+        siblings.getOrInsert(siblingKey, []).push(watcher)
+        this.#byResource.getOrInsert(resource, []).push(watcher)
       }
       watcher.streams.push(stream)
     }
@@ -226,7 +224,7 @@ export class WatchIndex {
     const stream = { ...newStream(server, us, message, this.#httpBatchesOf(server, query.resource)), afterRevision }
     const watcher = { name, isExternal: true, query, streams: [stream], diedUs: this.#deathAfter(server, us) }
     this.#httpWatchers.set(`${port} ${id}`, watcher)
-    addToMultimap(this.#byResource, query.resource, watcher)
+    this.#byResource.getOrInsert(query.resource, []).push(watcher)
     return stream
   }
 
@@ -243,9 +241,7 @@ export class WatchIndex {
 
   #httpBatchesOf(server: string, resource: string): MessageRecord[] {
     const key = `${server} ${resource}`
-    const batches = this.#httpBatches.get(key) ?? []
-    this.#httpBatches.set(key, batches)
-    return batches
+    return this.#httpBatches.getOrInsert(key, [])
   }
 }
 

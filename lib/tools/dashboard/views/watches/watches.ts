@@ -2,7 +2,6 @@
 // each has spread, and who watches what.
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
-import { addToMultimap } from '../../../../runtime/std/index.js'
 import { FanOut } from './fan-out.js'
 import { nameGroup, roleOf } from './grouping.js'
 import { type LossPeriod, lossPeriodsOf, type RulePeriod, rulePeriodsOf } from './obstacles.js'
@@ -86,9 +85,7 @@ export class Watches {
     const isWatching = (watcher: Watcher): boolean =>
       watcher.streams.some(({ openedUs }) => openedUs <= us) && us < endOf(this.#history, watcher)
     return this.#index.resources.sort().flatMap(resource => {
-      const roles = new Map<string, Watcher[]>()
-      for (const watcher of this.#index.watchersOf(resource).filter(isWatching))
-        addToMultimap(roles, roleOf(watcher), watcher)
+      const roles = Map.groupBy(this.#index.watchersOf(resource).filter(isWatching), watcher => roleOf(watcher))
       return roles.size === 0 ? [] : { resource, names: [...roles.values()].map(nameGroup).sort() }
     })
   }

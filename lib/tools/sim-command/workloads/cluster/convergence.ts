@@ -125,7 +125,7 @@ function checkPods({ pods, replicaSets, nodes, kept = [] }: ClusterState): strin
   return problems
 }
 
-const formatAddresses = (addresses: readonly string[]): string => [...addresses].sort().join(' ')
+const formatAddresses = (addresses: readonly string[]): string => addresses.toSorted().join(' ')
 
 function checkEndpoints({ services, slices, endpoints, pods }: ClusterState): string[] {
   const problems: string[] = []

@@ -425,14 +425,13 @@ export class ClusterRun {
 
   /** A manager exits when it stops leading, so any earlier leader that still runs believes that it leads. */
   #recordLeader(address: string): void {
-    const hasRival = [...this.#leadingManagers].some(other => other !== address && this.#world.isRunning(other))
+    const hasRival = this.#leadingManagers.values().some(other => other !== address && this.#world.isRunning(other))
     if (hasRival) this.#firstOverlap ??= this.#history.revision
     this.#leadingManagers.add(address)
   }
 
   #recordRestart(controller: string): void {
-    if (!this.#firstRestartRevisions.has(controller))
-      this.#firstRestartRevisions.set(controller, this.#history.revision)
+    this.#firstRestartRevisions.getOrInsert(controller, this.#history.revision)
   }
 
   #count(event: ClusterEventName, by = 1): void {

@@ -20,9 +20,7 @@ export class RemovedMembers {
     if (event !== 'membership changed') return
     const removed = fields.kind === 'remove' ? [String(fields.member)] : parseMemberList(fields.gone ?? '')
     for (const member of removed) {
-      const appliers = this.#appliedBy.get(member)
-      if (appliers === undefined) this.#appliedBy.set(member, new Set([address]))
-      else appliers.add(address)
+      this.#appliedBy.getOrInsertComputed(member, () => new Set()).add(address)
     }
   }
 

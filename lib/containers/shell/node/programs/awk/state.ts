@@ -75,11 +75,10 @@ export class AwkState {
   }
 
   cell(name: string): AwkVariable {
-    const existing = this.locals.get(name) ?? this.#globals.get(name)
-    if (existing !== undefined) return existing
-    const created = { value: unsetValue, elements: new Map() }
-    this.#globals.set(name, created)
-    return created
+    return (
+      this.locals.get(name) ??
+      this.#globals.getOrInsertComputed(name, () => ({ value: unsetValue, elements: new Map() }))
+    )
   }
 
   element({ elements }: AwkVariable, key: string): AwkVariable {
@@ -154,9 +153,7 @@ export class AwkState {
       withControlEscapes(source).replace(/\\.|\[\^?\]?(?:\[:\w+:\]|\\.|[^\]])*\]/gs, part =>
         part.startsWith('[') ? unescapeBracket(part) : part
       )
-    const regex = this.#regexes.get(source) ?? new Regex(toPosix(), 'extended')
-    this.#regexes.set(source, regex)
-    return regex
+    return this.#regexes.getOrInsertComputed(source, () => new Regex(toPosix(), 'extended'))
   }
 
   split(text: string, separator: string, isRegex = false): string[] {

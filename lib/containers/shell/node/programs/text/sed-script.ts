@@ -100,7 +100,7 @@ export class SedScript {
     const unsupportedFlag = this.#accept(/[mMew]/y)
     if (unsupportedFlag !== '') throw unsupported(`the flag ${unsupportedFlag} of the command s`)
     const regex = this.#regex(source, /i/i.test(flags))
-    const highest = Math.max(...[...replacement.matchAll(/\\(.)/gs)].map(([, char]) => Number(char) || 0))
+    const highest = Math.max(...replacement.matchAll(/\\(.)/gs).map(([, char]) => Number(char) || 0))
     if (regex !== undefined && highest > regex.groupCount)
       this.#fail(`invalid reference \\${highest} on 's' command's RHS`)
     Object.assign(command, { text: replacement, extra: flags, regex })

@@ -89,7 +89,7 @@ function paintMarkLabels(
   context.lineWidth = 4
   context.lineJoin = 'round'
   context.strokeStyle = paper
-  for (const { x, text, colour } of [...labels].sort((a, b) => Number(b.colour === lead) - Number(a.colour === lead))) {
+  for (const { x, text, colour } of labels.toSorted((a, b) => Number(b.colour === lead) - Number(a.colour === lead))) {
     const { width } = context.measureText(text)
     const left = x + 5 + width > canvasWidth ? x - 5 - width : x + 5
     const row = rows.find(({ taken }) => taken.every(({ from, to }) => left >= to || left + width + 7 <= from))
@@ -249,8 +249,7 @@ export function paintStrokes(
   const paths = new Map<string, Path2D>()
   for (const { topic, count, column, from, to } of strokes) {
     const key = `${topic} ${Math.min(6, Math.floor(Math.log2(count)))}`
-    const path = paths.get(key) ?? new Path2D()
-    paths.set(key, path)
+    const path = paths.getOrInsertComputed(key, () => new Path2D())
     const x = (column + 0.5) * columnPx
     path.moveTo(x, ys[from] as number)
     path.lineTo(x, ys[to] as number)

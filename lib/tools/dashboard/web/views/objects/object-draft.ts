@@ -9,10 +9,8 @@ const drafts = new WeakMap<DashboardState, Map<string, ObjectDraft>>()
 
 /** Returns the same draft for as long as the page shows this cluster. */
 export function draftOf(dashboard: DashboardState, key: string): ObjectDraft {
-  const byKey = drafts.get(dashboard) ?? new Map<string, ObjectDraft>()
-  const draft = byKey.get(key) ?? new ObjectDraft(dashboard, key)
-  drafts.set(dashboard, byKey.set(key, draft))
-  return draft
+  const byKey = drafts.getOrInsertComputed(dashboard, () => new Map())
+  return byKey.getOrInsertComputed(key, () => new ObjectDraft(dashboard, key))
 }
 
 export class ObjectDraft {

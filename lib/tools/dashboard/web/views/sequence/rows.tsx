@@ -52,7 +52,7 @@ interface FoldProps {
 
 export function Fold({ row, layout, isOpen, toggle }: FoldProps) {
   const { types, lost } = countFoldedMessages(row)
-  const count = [...types.values()].reduce((sum, times) => sum + times, 0)
+  const count = types.values().reduce((sum, times) => sum + times, 0)
   return (
     <button type="button" class="fold" aria-expanded={isOpen} onClick={toggle}>
       {formatCount(count, 'repeated message')} in {formatDurationUs((row.rows.at(-1)?.atUs ?? row.atUs) - row.atUs)}:

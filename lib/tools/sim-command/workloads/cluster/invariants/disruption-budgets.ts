@@ -25,8 +25,7 @@ interface AdmittedEviction {
 export const checkDisruptionBudgets: InvariantCheck = (history, { firstOverlap = Number.POSITIVE_INFINITY }) => {
   const budgets = new Map<string, { readonly revision: number; readonly state: PodDisruptionBudget | undefined }[]>()
   for (const { key, revision, state } of history.objects<PodDisruptionBudget>('poddisruptionbudgets')) {
-    const versions = budgets.get(key) ?? []
-    budgets.set(key, versions)
+    const versions = budgets.getOrInsert(key, [])
     versions.push({ revision, state })
   }
   return [...budgets].flatMap(([key, states]) => checkBudget(history, key, states, firstOverlap))

@@ -14,8 +14,7 @@ export const checkJobCounts: InvariantCheck = (history, { firstOverlap = Number.
   for (const { state: pod } of history.objects<Pod>('pods')) {
     const owner = pod === undefined ? undefined : controllerOf(pod)
     if (pod?.status?.phase !== 'Succeeded' || owner?.kind !== 'Job') continue
-    const pods = succeeded.get(owner.uid) ?? new Set()
-    succeeded.set(owner.uid, pods.add(pod.metadata.uid ?? ''))
+    succeeded.getOrInsertComputed(owner.uid, () => new Set()).add(pod.metadata.uid ?? '')
   }
   const violations = new Map<string, RunViolation>()
   for (const { key, revision, state: job } of history.objects<Job>('jobs')) {

@@ -101,7 +101,9 @@ function checkPodCounts<T extends ApiObject>(
     const name = `${pod?.metadata.namespace}/${owner.name}`
     const countsByUid = createdCounts.get(name) ?? new Map<string, number>()
     createdCounts.set(name, countsByUid.set(owner.uid, (countsByUid.get(owner.uid) ?? 0) + 1))
-    const podsOfEarlierOwners = [...countsByUid].reduce((sum, [uid, pods]) => (uid === owner.uid ? sum : sum + pods), 0)
+    const podsOfEarlierOwners = countsByUid
+      .entries()
+      .reduce((sum, [uid, pods]) => (uid === owner.uid ? sum : sum + pods), 0)
     const limit = (highestRequested.get(owner.uid) ?? 0) + (indeterminateCreates.get(name) ?? 0) + podsOfEarlierOwners
     if ((counts.get(group) ?? 0) > limit)
       violations.push({

@@ -48,7 +48,7 @@ export const readyUpdatedPods = (
       pod.spec.containers[0]?.image === owner.spec.template.spec.containers[0]?.image
   )
 
-export const formatSortedNames = (names: readonly (string | undefined)[]): string => [...names].sort().join(' ')
+export const formatSortedNames = (names: readonly (string | undefined)[]): string => names.toSorted().join(' ')
 
 /** Returns one error message if the two values differ, and none if they are equal. */
 export const describeMismatch = ({ kind, metadata }: ApiObject, actual: string, expected: string): readonly string[] =>

@@ -1,11 +1,4 @@
-// Functions for maps of lists and for searching sorted lists.
-
-/** Appends a value to the list stored under `key`, creating the list if necessary. */
-export function addToMultimap<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
-  const list = lists.get(key)
-  if (list === undefined) lists.set(key, [value])
-  else list.push(value)
-}
+// Searches sorted lists.
 
 /**
  * Returns the smallest index for which the predicate is true, or `length` if there is none, like Go's `sort.Search`.
