@@ -15,6 +15,7 @@ export {
   unpackWithInsertion
 } from './compressed-value.js'
 export { crc32c } from './crc32c.js'
+export { formatCsvRow } from './csv.js'
 export { definedFieldsOf } from './defined-fields.js'
 export { formatDuration, parseDuration } from './duration.js'
 export { escapeHtml, toPrintable, toPrintableLine } from './escape-control-characters.js'

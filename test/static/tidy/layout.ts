@@ -345,8 +345,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/containers/images': {
     imports: [...component, ...of('containers', 'registry shell host-program')],
-    types: ['lib/kubernetes/kubelet', 'lib/kubernetes/topology'],
-    packages: ['d3-dsv']
+    types: ['lib/kubernetes/kubelet', 'lib/kubernetes/topology']
   },
   'lib/containers/runtime': { imports: [...component, 'lib/containers/registry'], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/runtime/node': { imports: [...realPorts, ...of('containers', 'runtime directories')], node: true },
@@ -539,7 +538,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/tools/study/node': {
     imports: ['lib/runtime/std', 'lib/tools/study'],
     types: ['lib/tools/study/report'],
-    packages: ['@observablehq/plot', 'linkedom', 'papaparse'],
+    packages: ['@observablehq/plot', 'linkedom'],
     node: true
   },
   'lib/tools/chaos/scenarios': {

@@ -3,7 +3,6 @@
 //
 // This follows cert-manager's internal/controller/certificates/policies and pkg/controller/certificates.
 
-import { csvFormatRow } from 'd3-dsv'
 import type {
   CertificateInfo,
   CertificateSubject,
@@ -12,7 +11,7 @@ import type {
   SubjectAltName
 } from '../../../io/crypto/index.js'
 import { type Condition, formatTime } from '../../../kubernetes/object/index.js'
-import { getOwn } from '../../../runtime/std/index.js'
+import { formatCsvRow, getOwn } from '../../../runtime/std/index.js'
 import { durationMs } from '../go-flags.js'
 import type { InformerMetadata } from '../in-cluster-informer.js'
 
@@ -236,7 +235,7 @@ export function desiredSecret({ metadata, spec }: Certificate, issued: IssuedCer
     'issuer-group': [group]
   }
   const annotations = Object.entries(details).flatMap(([key, values]) =>
-    values === undefined ? [] : [[prefix + key, csvFormatRow([...values])] as const]
+    values === undefined ? [] : [[prefix + key, formatCsvRow(values)] as const]
   )
   const files = { 'tls.crt': issued.certPem, 'tls.key': issued.keyPem, 'ca.crt': issued.caPem }
   const formats = (spec.additionalOutputFormats ?? []).map(format => format.type)

@@ -1,8 +1,7 @@
 // Formats the runs of a study, or the points of its series, as CSV (RFC 4180). A time is in milliseconds, and a missing
 // value is empty. Each column has its own name, and no text becomes a formula in a spreadsheet.
 
-import Papa from 'papaparse'
-import { getOwn } from '../../../runtime/std/index.js'
+import { formatCsvRow, getOwn } from '../../../runtime/std/index.js'
 import { assignedTextsOf, distributionIn, plottedMeasures, plottedSeries } from '../index.js'
 import type { StudyReport, VariantReport } from '../report/index.js'
 
@@ -11,6 +10,8 @@ import type { StudyReport, VariantReport } from '../report/index.js'
  * cell, so it also begins a cell after each of those, and after a line break.
  */
 const formulaStart = /(?<=^|[;\t\r\n])(?=[\s"]*[=+\-@])/g
+/** Without quotes, a spreadsheet may split or trim such a cell. */
+const fragileCell = /[;\t\ufeff]|^ | $/
 const decimalNumber = /^-?\d+(\.\d+)?$/
 
 const unitSuffixes = { count: '', value: '', perSecond: ' (per second)', seconds: ' (seconds)' }
@@ -71,7 +72,7 @@ function formatPoints(variant: VariantReport, names: readonly string[]): string[
 }
 
 const formatRows = (rows: readonly (readonly unknown[])[]): string =>
-  `${Papa.unparse(rows, { newline: '\n', quotes: value => /[;\t]/.test(String(value)) })}\n`
+  rows.map(row => `${formatCsvRow(row, fragileCell)}\n`).join('')
 
 /** Returns the name, with a number if an earlier column has taken it. */
 function claimName(taken: Set<string>, name: string): string {
