@@ -37,7 +37,7 @@ async function readUntilDeleted(events: AsyncIterable<{ type: string }>): Promis
   return types
 }
 
-t.test('components experience an advance', { timeout }, async t => {
+t.test('components experience an advance', async t => {
   // Real time cannot pass these timeouts by accident, and a busy machine causes no election.
   const leaderElection = { leaseDuration: '4m', renewDeadline: '3m' }
   const configuration = {
@@ -110,7 +110,7 @@ t.test('components experience an advance', { timeout }, async t => {
   })
 })
 
-t.test('an advance waits for a webhook in real time, and ends no watch', { timeout }, async t => {
+t.test('an advance waits for a webhook in real time, and ends no watch', async t => {
   const cluster = await startCluster({ nodes: 1, stores: 1 })
   t.teardown(() => cluster.stop())
   const { cert, key, ca } = await cluster.certificate()
@@ -157,7 +157,7 @@ t.test('an advance waits for a webhook in real time, and ends no watch', { timeo
   t.equal(watches.length, 1, 'the client did not have to reconnect')
 })
 
-t.test('a cluster is not settled while a request waits for its rate limit', { timeout }, async t => {
+t.test('a cluster is not settled while a request waits for its rate limit', async t => {
   // The waits are too long to be taken for retries.
   const cluster = await startCluster({ nodes: 0, stores: 1, kubeApiQps: 1, kubeApiBurst: 1 })
   t.teardown(() => cluster.stop())

@@ -14,7 +14,7 @@ import { badRequests, configMapJson, configMaps, deployments, existingConfigMap,
 import { TestCluster, until } from './cli-cluster-harness.js'
 import { connectHttp2, type RawRequest, type RawResponse, requestOverHttp1, requestOverHttp2 } from './raw-requests.js'
 
-t.test('a cluster withstands bad input', { timeout: 600_000 }, async t => {
+t.test('a cluster withstands bad input', async t => {
   const dataDir = testdir(t)
   const cluster = await TestCluster.up({ dataDir })
   let running = cluster

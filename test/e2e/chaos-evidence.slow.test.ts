@@ -24,7 +24,6 @@ const write = value => ({ patch: 'configmap/counter', with: { data: { value } },
 const countWrites = { count: { writes: 'configmaps', selector: 'app=counter' }, measure: 'writes' }
 
 t.test('a run on threads withholds what it cannot know', async t => {
-  t.setTimeout(300_000)
   const folder = testdir(t, { 'app.mjs': program })
   const cluster = await startCluster({ nodes: 2, images: [{ name: 'app', url: path.join(folder, 'app.mjs') }] })
   t.teardown(() => cluster.stop())

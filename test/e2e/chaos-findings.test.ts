@@ -47,51 +47,41 @@ spec:
       readinessProbe: { exec: { command: [cat, /tmp/up] }, periodSeconds: 1 }
 `
 
-t.test(
-  'with --container-output a failure leaves the logs of a deleted pod, and --keep leaves the cluster',
-  { timeout: 600_000 },
-  async t => {
-    const folder = testdir(t, { 'run.yaml': experiment })
-    const { stdout, stderr } = kabuki(
-      folder,
-      ['chaos', 'run', 'run.yaml', '--keep', '--container-output', '-o', 'json'],
-      { input: database }
+t.test('with --container-output a failure leaves the logs of a deleted pod, and --keep leaves the cluster', async t => {
+  const folder = testdir(t, { 'run.yaml': experiment })
+  const { stdout, stderr } = kabuki(
+    folder,
+    ['chaos', 'run', 'run.yaml', '--keep', '--container-output', '-o', 'json'],
+    { input: database }
+  )
+  const [, dataDir] = /kabuki down --data-dir ['"]?(.*?)['"]?$/m.exec(stderr)
+  const client = new Client(join(dataDir, 'kubeconfig'))
+  try {
+    t.equal((await client.list('v1', 'Secret', { namespace: 'default' })).length, 1, 'the cluster outlives the command')
+    t.equal(
+      (await client.apply(database))[1].spec.containers[0].env.length,
+      2,
+      'the client also applies a repeated variable'
     )
-    const [, dataDir] = /kabuki down --data-dir ['"]?(.*?)['"]?$/m.exec(stderr)
-    const client = new Client(join(dataDir, 'kubeconfig'))
-    try {
-      t.equal(
-        (await client.list('v1', 'Secret', { namespace: 'default' })).length,
-        1,
-        'the cluster outlives the command'
-      )
-      t.equal(
-        (await client.apply(database))[1].spec.containers[0].env.length,
-        2,
-        'the client also applies a repeated variable'
-      )
-    } finally {
-      client.close()
-      kabuki(folder, ['down', '--data-dir', dataDir])
-    }
-    await until('its data is gone', async () => !existsSync(dataDir))
-    const files = join(folder, JSON.parse(stdout).files)
-    const names = listRecursively(files)
-      .filter(name => name.includes('.') && name !== '.gitignore')
-      .sort()
-    t.match(
-      names.join(' '),
-      /^container-logs\/default_db_\w+_main-0\.log \S+main-1\.log events\.txt history\.jsonl run\.trace\.gz$/
-    )
-    const texts = names.map(name =>
-      String((name.endsWith('.gz') ? gunzipSync : String)(readFileSync(join(files, name))))
-    )
-    t.match(texts, [/Z opened with sesame\n$/, /Z last words\n$/, /Normal Killing default Pod\/db/, /"what":"fault"/])
-    t.ok(new TraceReader().parseChunk(texts[4]).some(({ key }) => key === 'pods/default/db'))
-    t.notOk(texts.slice(2).some(text => text.includes('sesame') || text.includes(btoa('sesame'))))
-    for (const name of names) assertMode(t, join(files, name), 0o600)
+  } finally {
+    client.close()
+    kabuki(folder, ['down', '--data-dir', dataDir])
   }
-)
+  await until('its data is gone', async () => !existsSync(dataDir))
+  const files = join(folder, JSON.parse(stdout).files)
+  const names = listRecursively(files)
+    .filter(name => name.includes('.') && name !== '.gitignore')
+    .sort()
+  t.match(
+    names.join(' '),
+    /^container-logs\/default_db_\w+_main-0\.log \S+main-1\.log events\.txt history\.jsonl run\.trace\.gz$/
+  )
+  const texts = names.map(name => String((name.endsWith('.gz') ? gunzipSync : String)(readFileSync(join(files, name)))))
+  t.match(texts, [/Z opened with sesame\n$/, /Z last words\n$/, /Normal Killing default Pod\/db/, /"what":"fault"/])
+  t.ok(new TraceReader().parseChunk(texts[4]).some(({ key }) => key === 'pods/default/db'))
+  t.notOk(texts.slice(2).some(text => text.includes('sesame') || text.includes(btoa('sesame'))))
+  for (const name of names) assertMode(t, join(files, name), 0o600)
+})
 
 const longTest = { skip: skipUnlessLong, timeout: 900_000 }
 

@@ -85,7 +85,7 @@ async function survivesChaos(t: Test, flags: readonly string[]): Promise<void> {
 
 t.test(
   'a run without a verdict names the failed check and saves the debug files',
-  { timeout: timeoutMs, skip: skipUnlessLong },
+  { skip: skipUnlessLong },
   async t => {
     const folder = testdir(t, {
       'stall.cjs': 'setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1200), 3000).unref()'
@@ -117,7 +117,7 @@ t.test(
   }
 )
 
-t.test('a bound has no verdict if the faults fell between the calls of its probe', { timeout: timeoutMs }, async t => {
+t.test('a bound has no verdict if the faults fell between the calls of its probe', async t => {
   const cluster = await TestCluster.up({ args: ['--nodes', '1', '--stores', '1'] })
   t.teardown(() => cluster.end())
   await cluster.kubectlOk('create', 'deployment', 'web', '--image=nginx')
@@ -131,7 +131,7 @@ t.test('a bound has no verdict if the faults fell between the calls of its probe
   t.match(JSON.parse(stdout).undecided, /^no verdict: service\/web answers at least 10%: no call was made during/)
 })
 
-t.test('a node that the user has cordoned violates no guarantee', { timeout: timeoutMs }, async t => {
+t.test('a node that the user has cordoned violates no guarantee', async t => {
   const cluster = await TestCluster.up({ args: ['--nodes', '2', '--stores', '1'] })
   t.teardown(() => cluster.end())
   await cluster.kubectlOk('cordon', 'worker-2')
@@ -140,64 +140,57 @@ t.test('a node that the user has cordoned violates no guarantee', { timeout: tim
   t.strictSame([...violations, ...excused], [])
 })
 
-t.test(
-  'an interrupted chaos run heals its faults and deletes its namespace',
-  { timeout: 120_000, skip: skipUnlessLong },
-  async t => {
-    const cluster = await TestCluster.up({ dataDir: testdir(t), args: ['--zones', 'a,b', '--node-grace', '3s'] })
-    t.teardown(() => cluster.end('SIGKILL'))
-    t.match(
-      await cluster.kabukiOk('chaos', 'slow', 'worker-1', '--by', '20ms'),
-      /slowed worker-1 and all others by 20ms/
-    )
-    t.match(await cluster.kabukiOk('chaos', 'heal'), /healed all links/)
-    const history = join(cluster.dataDir, 'history')
-    const args = [
-      'chaos',
-      'run',
-      '--seed',
-      '3',
-      '--for',
-      '1h',
-      '--faults',
-      'cut,isolate',
-      '--history',
-      history,
-      '--data-dir',
-      cluster.dataDir
-    ]
-    const child = spawn(process.execPath, [command, ...args], { stdio: ['ignore', 'pipe', 'inherit'] })
-    t.teardown(() => child.kill('SIGKILL'))
-    let output = ''
-    child.stdout.setEncoding('utf8').on('data', (text: string) => {
-      output += text
-    })
-    const exited = new Promise(resolve => child.once('exit', resolve))
-    const finalizers = ['get', 'configmaps', '-A', '-o', 'jsonpath={..finalizers}']
-    await until('a finalizer holds something', async () => (await cluster.kubectl(...finalizers)).stdout !== '')
-    await until('something is cut', async () => (await cluster.status()).cuts.length > 0)
-    child.kill('SIGINT')
-    t.equal(await exited, 130)
-    t.match(output, /all faults are healed/)
-    t.strictSame((await cluster.status()).cuts, [])
-    await until('its namespace is gone', async () => !(await cluster.kubectlOk('get', 'namespaces')).includes('chaos'))
-    t.match((await runNode([command, 'check', join(history, 'seed-3.jsonl')])).stdout, /^passed/)
-    const zone = async () =>
-      (
-        await cluster.kubectl(
-          'get',
-          'node',
-          'worker-2',
-          '-o',
-          'jsonpath={.metadata.labels.topology\\.kubernetes\\.io/zone}'
-        )
-      ).stdout
-    t.equal(await zone(), 'b')
-    t.match(await cluster.kabukiOk('chaos', 'terminate', 'worker-2'), /terminated worker-2/)
-    await until('a node without an instance is deleted', async () =>
-      (await cluster.kubectl('get', 'node', 'worker-2')).stderr.includes('NotFound')
-    )
-    await cluster.kabukiOk('chaos', 'resume', 'worker-2')
-    await until('a new instance replaces the node', async () => (await zone()) === 'b')
-  }
-)
+t.test('an interrupted chaos run heals its faults and deletes its namespace', { skip: skipUnlessLong }, async t => {
+  const cluster = await TestCluster.up({ dataDir: testdir(t), args: ['--zones', 'a,b', '--node-grace', '3s'] })
+  t.teardown(() => cluster.end('SIGKILL'))
+  t.match(await cluster.kabukiOk('chaos', 'slow', 'worker-1', '--by', '20ms'), /slowed worker-1 and all others by 20ms/)
+  t.match(await cluster.kabukiOk('chaos', 'heal'), /healed all links/)
+  const history = join(cluster.dataDir, 'history')
+  const args = [
+    'chaos',
+    'run',
+    '--seed',
+    '3',
+    '--for',
+    '1h',
+    '--faults',
+    'cut,isolate',
+    '--history',
+    history,
+    '--data-dir',
+    cluster.dataDir
+  ]
+  const child = spawn(process.execPath, [command, ...args], { stdio: ['ignore', 'pipe', 'inherit'] })
+  t.teardown(() => child.kill('SIGKILL'))
+  let output = ''
+  child.stdout.setEncoding('utf8').on('data', (text: string) => {
+    output += text
+  })
+  const exited = new Promise(resolve => child.once('exit', resolve))
+  const finalizers = ['get', 'configmaps', '-A', '-o', 'jsonpath={..finalizers}']
+  await until('a finalizer holds something', async () => (await cluster.kubectl(...finalizers)).stdout !== '')
+  await until('something is cut', async () => (await cluster.status()).cuts.length > 0)
+  child.kill('SIGINT')
+  t.equal(await exited, 130)
+  t.match(output, /all faults are healed/)
+  t.strictSame((await cluster.status()).cuts, [])
+  await until('its namespace is gone', async () => !(await cluster.kubectlOk('get', 'namespaces')).includes('chaos'))
+  t.match((await runNode([command, 'check', join(history, 'seed-3.jsonl')])).stdout, /^passed/)
+  const zone = async () =>
+    (
+      await cluster.kubectl(
+        'get',
+        'node',
+        'worker-2',
+        '-o',
+        'jsonpath={.metadata.labels.topology\\.kubernetes\\.io/zone}'
+      )
+    ).stdout
+  t.equal(await zone(), 'b')
+  t.match(await cluster.kabukiOk('chaos', 'terminate', 'worker-2'), /terminated worker-2/)
+  await until('a node without an instance is deleted', async () =>
+    (await cluster.kubectl('get', 'node', 'worker-2')).stderr.includes('NotFound')
+  )
+  await cluster.kabukiOk('chaos', 'resume', 'worker-2')
+  await until('a new instance replaces the node', async () => (await zone()) === 'b')
+})

@@ -109,7 +109,7 @@ async function clockLeadOf(cluster: TestCluster): Promise<{ readonly leastMs: nu
   return { leastMs: clusterMs - Date.now(), mostMs: clusterMs - askedMs }
 }
 
-t.test('the kabuki commands work on two clusters that run side by side', { timeout: 600_000 }, async t => {
+t.test('the kabuki commands work on two clusters that run side by side', async t => {
   const dataDir = testdir(t, {
     'hello.mjs': `export default async ({ args, env, pod, http, log, signal }) => {
       await http(8080, request => {
@@ -468,7 +468,7 @@ t.test('the kabuki commands work on two clusters that run side by side', { timeo
   t.equal(await cluster.end('SIGINT'), 0)
 })
 
-t.test('kabuki demo and --ephemeral leave no files behind', { timeout: 600_000 }, async t => {
+t.test('kabuki demo and --ephemeral leave no files behind', async t => {
   const directory = testdir(t, { demo: {}, ephemeral: {} })
   const demo = runNode([command, 'demo'], tempFolderEnv(path.join(directory, 'demo')))
   const temporary = path.join(directory, 'ephemeral')
@@ -487,7 +487,7 @@ t.test('kabuki demo and --ephemeral leave no files behind', { timeout: 600_000 }
 const skip = unprivilegedSkip()
 t.test(
   'a pod can serve port 80 when the cluster runs as a non-root user',
-  { skip: skipUnlessLong || skip, timeout: 600_000 },
+  { skip: skipUnlessLong || skip },
   async t => {
     const dataDir = path.join(testdir(t), 'data')
     mkdirSync(dataDir, { mode: 0o700 })

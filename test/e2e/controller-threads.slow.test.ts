@@ -28,7 +28,7 @@ const web = (replicas: number): KubernetesObject => ({
 for (const threads of ['each', 'one'] as const) {
   await t.test(
     `controllers run in their own threads with threads: '${threads}'`,
-    { timeout: 2 * timeoutMs, skip: threads === 'one' && skipUnlessLong },
+    { skip: threads === 'one' && skipUnlessLong },
     async t => {
       const cluster = await startCluster({ controllerThreads: 'each', threads, runtime: 'simulated' })
       t.teardown(() => cluster.stop())
@@ -45,7 +45,7 @@ for (const threads of ['each', 'one'] as const) {
       let replicas = 0
       const scaleUp = () => client.apply(web(++replicas))
 
-      await t.test('settled() waits for controllers whose threads are starting', { timeout: timeoutMs }, async t => {
+      await t.test('settled() waits for controllers whose threads are starting', async t => {
         await scaleUp()
         await settled()
         t.equal((await client.read(web(0))).status.readyReplicas, 1)

@@ -32,31 +32,27 @@ const webhookOnEverything = (clientConfig: object) => ({
   ]
 })
 
-t.test(
-  'kabuki up on data with a webhook that hangs comes up, and says how to get out',
-  { timeout: 200_000 },
-  async t => {
-    const silent = createServer(socket => socket.on('error', () => undefined).unref())
-    await new Promise<void>(resolve => silent.listen(0, '127.0.0.1', resolve))
-    silent.unref()
-    const dataDir = `${testdir(t)}/data`
-    const first = await startCluster({ nodes: 1, stores: 1, dataDir })
-    t.teardown(() => first.stop())
-    await first.client.create(webhookOnEverything({ url: `https://127.0.0.1:${silent.address().port}/` }))
-    await first.stop()
+t.test('kabuki up on data with a webhook that hangs comes up, and says how to get out', async t => {
+  const silent = createServer(socket => socket.on('error', () => undefined).unref())
+  await new Promise<void>(resolve => silent.listen(0, '127.0.0.1', resolve))
+  silent.unref()
+  const dataDir = `${testdir(t)}/data`
+  const first = await startCluster({ nodes: 1, stores: 1, dataDir })
+  t.teardown(() => first.stop())
+  await first.client.create(webhookOnEverything({ url: `https://127.0.0.1:${silent.address().port}/` }))
+  await first.stop()
 
-    const second = await TestCluster.up({ dataDir })
-    t.teardown(() => second.end())
-    t.match(await second.kabukiOk('status'), wayOut)
-    t.match(second.output, wayOut)
-    await second.kubectlOk('delete', 'validatingwebhookconfiguration', 'dead')
-    await second.kubectlOk('run', 'web', '--image=nginx')
-    await second.kubectlOk('wait', '--for=condition=Ready', 'pod/web')
-    t.notMatch(await second.kabukiOk('status'), wayOut)
-  }
-)
+  const second = await TestCluster.up({ dataDir })
+  t.teardown(() => second.end())
+  t.match(await second.kabukiOk('status'), wayOut)
+  t.match(second.output, wayOut)
+  await second.kubectlOk('delete', 'validatingwebhookconfiguration', 'dead')
+  await second.kubectlOk('run', 'web', '--image=nginx')
+  await second.kubectlOk('wait', '--for=condition=Ready', 'pod/web')
+  t.notMatch(await second.kabukiOk('status'), wayOut)
+})
 
-t.test('reset() removes a dead webhook that has stopped the leaders', { timeout: 200_000 }, async t => {
+t.test('reset() removes a dead webhook that has stopped the leaders', async t => {
   await cluster.client.create(webhookOnEverything(missingService))
   for (const component of ['scheduler', 'controller-manager', 'worker-1/kubelet']) await cluster.chaos.kill(component)
   await cluster.reset({ faults: true })

@@ -55,7 +55,7 @@ async function testSpaceQuota(t: Test, cluster: TestCluster, etcd: Etcdctl): Pro
 
 const lines = (text: string): string[] => text.split('\n')
 
-t.test('the etcd API works with real clients', { skip: skipReason ?? false, timeout: 600_000 }, async t => {
+t.test('the etcd API works with real clients', { skip: skipReason ?? false }, async t => {
   // The port before the first is for the test of a conflict.
   const first = reservePorts(5) + 1
   const endpoints = [0, 1, 2].map(at => `https://127.0.0.1:${first + at}`)

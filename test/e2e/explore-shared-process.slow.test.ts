@@ -56,7 +56,7 @@ async function startTwo(t) {
   return { shared, clusters: workers.map(({ cluster }) => cluster) }
 }
 
-t.test('two clusters share one thread, but not their objects or their end', { timeout }, async t => {
+t.test('two clusters share one thread, but not their objects or their end', async t => {
   const [first, second] = (await startTwo(t)).clusters
   const { pid } = await ask(first, 'ping')
   t.equal((await ask(second, 'ping')).pid, pid)
@@ -76,19 +76,19 @@ t.test('two clusters share one thread, but not their objects or their end', { ti
   t.throws(() => process.kill(pid, 0), { code: 'ESRCH' })
 })
 
-t.test('a cluster that cannot start does not end the others', { timeout }, async t => {
+t.test('a cluster that cannot start does not end the others', async t => {
   const { shared, clusters } = await startTwo(t)
   await t.rejects(startClusterIn(shared, { kubernetesVersion: '1.2' }), /the cluster did not start: .*1\.2/)
   t.strictSame(await Promise.all(clusters.map(phasesIn)), [[], []])
   t.ok(shared.isRetired)
 })
 
-t.test('startCluster does not offer the main thread to users', { timeout }, async t => {
+t.test('startCluster does not offer the main thread to users', async t => {
   const starting = startCluster({ usesMainThread: true }).then(cluster => cluster.stop())
   await t.rejects(starting, /unknown option/)
 })
 
-t.test('the output of a module is not mistaken for the startup report', { timeout }, async t => {
+t.test('the output of a module is not mistaken for the startup report', async t => {
   const folder = testdir(t, { 'print.cjs': "if (require('node:worker_threads').isMainThread) console.log('loaded')" })
   const cluster = await startClusterIn(new ClusterProcess([`--require=${folder}/print.cjs`]), {
     nodes: 0,

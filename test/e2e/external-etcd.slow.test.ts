@@ -93,7 +93,7 @@ else {
 
   t.test(
     'writes, rollouts and watches continue when the leader of a three-member etcd dies',
-    { skip: skipUnlessLong, timeout: timeoutMs },
+    { skip: skipUnlessLong },
     async t => {
       const etcd = await RealEtcd.start(etcdBinary.etcd, 3)
       t.teardown(() => etcd.stop())
@@ -200,69 +200,65 @@ else {
     }
   )
 
-  t.test(
-    'a cluster connects to an etcd that requires certificates, and reports wrong certificates',
-    { timeout: timeoutMs },
-    async t => {
-      const directory = testdir(t)
-      const nowMs = Date.now()
-      const createPkiFiles = async (name: string) => {
-        const pki = await ensurePki({ directory: path.join(directory, name), hosts: ['127.0.0.1'], nowMs })
-        const outputDir = path.join(directory, `${name}-files`)
-        mkdirSync(outputDir)
-        const file = (name: string, pem: string): string => {
-          writeFileSync(path.join(outputDir, name), pem)
-          return path.join(outputDir, name)
-        }
-        return {
-          server: {
-            caFile: file('ca', pki.caPem),
-            certFile: file('cert', pki.server.certPem),
-            keyFile: file('key', pki.server.keyPem)
-          },
-          ca: ['--etcd-cafile', file('client-ca', pki.caPem)],
-          client: [
-            '--etcd-certfile',
-            file('client-cert', pki.admin.certPem),
-            '--etcd-keyfile',
-            file('client-key', pki.admin.keyPem)
-          ]
-        }
+  t.test('a cluster connects to an etcd that requires certificates, and reports wrong certificates', async t => {
+    const directory = testdir(t)
+    const nowMs = Date.now()
+    const createPkiFiles = async (name: string) => {
+      const pki = await ensurePki({ directory: path.join(directory, name), hosts: ['127.0.0.1'], nowMs })
+      const outputDir = path.join(directory, `${name}-files`)
+      mkdirSync(outputDir)
+      const file = (name: string, pem: string): string => {
+        writeFileSync(path.join(outputDir, name), pem)
+        return path.join(outputDir, name)
       }
-      const [trusted, untrusted] = [await createPkiFiles('own'), await createPkiFiles('other')]
-      const etcd = await RealEtcd.start(etcdBinary.etcd, 1, trusted.server)
-      t.teardown(() => etcd.stop())
-      const servers = ['--etcd-servers', etcd.urls.join(',')]
-      const started = TestCluster.up({
-        dataDir: path.join(directory, 'data'),
-        port: portStart + 40,
-        args: ['--nodes', '1', ...servers, ...trusted.ca, ...trusted.client, '--etcd-prefix', 'elsewhere']
-      })
-      const badCertificateResults = await Promise.all(
-        [[...untrusted.ca, ...trusted.client], [...trusted.ca, ...untrusted.client], trusted.ca, []].map((args, at) =>
-          up('--port', String(portStart + 50 + at), ...servers, ...args)
-        )
-      )
-      for (const { code, stderr } of badCertificateResults) {
-        t.equal(code, 1)
-        t.match(stderr, /the certificates do not work with etcd at https:\/\/127\.0\.0\.1:/)
+      return {
+        server: {
+          caFile: file('ca', pki.caPem),
+          certFile: file('cert', pki.server.certPem),
+          keyFile: file('key', pki.server.keyPem)
+        },
+        ca: ['--etcd-cafile', file('client-ca', pki.caPem)],
+        client: [
+          '--etcd-certfile',
+          file('client-cert', pki.admin.certPem),
+          '--etcd-keyfile',
+          file('client-key', pki.admin.keyPem)
+        ]
       }
-      const cluster = await started
-      t.teardown(() => cluster.end())
-      t.notMatch(cluster.output, /DEP0123/, 'an IP address is not sent as the TLS server name, which Node 25 rejects')
-      t.match(await cluster.kubectlOk('get', 'nodes', '--no-headers'), /^worker-1 +Ready/m)
     }
-  )
+    const [trusted, untrusted] = [await createPkiFiles('own'), await createPkiFiles('other')]
+    const etcd = await RealEtcd.start(etcdBinary.etcd, 1, trusted.server)
+    t.teardown(() => etcd.stop())
+    const servers = ['--etcd-servers', etcd.urls.join(',')]
+    const started = TestCluster.up({
+      dataDir: path.join(directory, 'data'),
+      port: portStart + 40,
+      args: ['--nodes', '1', ...servers, ...trusted.ca, ...trusted.client, '--etcd-prefix', 'elsewhere']
+    })
+    const badCertificateResults = await Promise.all(
+      [[...untrusted.ca, ...trusted.client], [...trusted.ca, ...untrusted.client], trusted.ca, []].map((args, at) =>
+        up('--port', String(portStart + 50 + at), ...servers, ...args)
+      )
+    )
+    for (const { code, stderr } of badCertificateResults) {
+      t.equal(code, 1)
+      t.match(stderr, /the certificates do not work with etcd at https:\/\/127\.0\.0\.1:/)
+    }
+    const cluster = await started
+    t.teardown(() => cluster.end())
+    t.notMatch(cluster.output, /DEP0123/, 'an IP address is not sent as the TLS server name, which Node 25 rejects')
+    t.match(await cluster.kubectlOk('get', 'nodes', '--no-headers'), /^worker-1 +Ready/m)
+  })
 
   t.test('kabuki processes run as cluster members on a shared etcd', longTest, async t => {
     const etcd = await RealEtcd.start(etcdBinary.etcd, 1)
     t.teardown(() => etcd.stop())
     const url = await etcd.leader()
-    await t.test('several members form one cluster', { timeout: timeoutMs }, t => testSeveralMembers(t, url))
-    await t.test('a single member works alone', { timeout: timeoutMs }, t => testSingleMember(t, url))
+    await t.test('several members form one cluster', t => testSeveralMembers(t, url))
+    await t.test('a single member works alone', t => testSingleMember(t, url))
   })
 
-  t.test('invalid etcd flags produce an error that explains the problem', { timeout: timeoutMs }, async t => {
+  t.test('invalid etcd flags produce an error that explains the problem', async t => {
     for (const [at, { code, stderr }] of (await outcomes).entries()) {
       t.equal(code, 1, String(usageErrorCases[at]?.[0]))
       t.match(stderr, usageErrorCases[at]?.[1])

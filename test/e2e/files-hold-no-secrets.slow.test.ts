@@ -153,7 +153,7 @@ async function execWhile(saving: Promise<void>, dataDir: string): Promise<void> 
   await saved
 }
 
-t.test('no file that a command writes has the value of a Secret', { timeout: 600_000 }, async t => {
+t.test('no file that a command writes has the value of a Secret', async t => {
   const project = testdir(t, { in: { node_modules: {} }, out: {} })
   const inProject = (name: string) => join(project, name)
   for (const [name, content] of Object.entries(inputs)) writeFileSync(inProject(`in/${name}`), JSON.stringify(content))

@@ -17,7 +17,7 @@ spec:
   names: { kind: Widget, plural: widgets }
   versions: [{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }]`)
 
-t.test('a flood keeps sending when its updates are large', { timeout: 300_000 }, async t => {
+t.test('a flood keeps sending when its updates are large', async t => {
   const data = { text: 'x'.repeat(900_000) }
   await cluster.client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'large' }, data })
   await cluster.chaos.flood('apiserver', { request: 'update configmaps/large', rate: 2_000 })

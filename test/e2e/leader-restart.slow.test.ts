@@ -24,36 +24,32 @@ const schedulerConfiguration = {
   leaderElection: { leaseDuration: '4m', renewDeadline: '3m' }
 }
 
-t.test(
-  'settled() passes the time of the Lease that a standby waits for, and `status` names its holder',
-  { timeout: 200_000 },
-  async t => {
-    const folder = testdir(t, { 'scheduler.json': JSON.stringify(schedulerConfiguration) })
-    const cluster = await startCluster({
-      nodes: 1,
-      stores: 1,
-      schedulers: 2,
-      flags: ['--scheduler-config', `${folder}/scheduler.json`]
-    })
-    t.teardown(() => cluster.stop())
-    const holder = async () => (await cluster.client.until(lease, Boolean)).spec.holderIdentity
-    const first = await holder()
-    await cluster.settled()
-    await cluster.advance(300_000)
-    t.equal(await holder(), first, 'a live leader keeps its Lease')
-    await cluster.chaos.kill(first, { stayDown: true })
-    const { stdout } = await runNode([command, 'status', '--data-dir', cluster.dataDir])
-    t.match(
-      stdout.replace(/\s+/g, ' '),
-      new RegExp(`scheduler has no leader ${first} still holds the Lease; a new leader follows when it expires`)
-    )
-    await cluster.client.apply(pod)
-    await cluster.settled({ timeoutMs: 120_000 })
-    t.equal((await cluster.client.until(pod, Boolean)).spec.nodeName, 'worker-1')
-  }
-)
+t.test('settled() passes the time of the Lease that a standby waits for, and `status` names its holder', async t => {
+  const folder = testdir(t, { 'scheduler.json': JSON.stringify(schedulerConfiguration) })
+  const cluster = await startCluster({
+    nodes: 1,
+    stores: 1,
+    schedulers: 2,
+    flags: ['--scheduler-config', `${folder}/scheduler.json`]
+  })
+  t.teardown(() => cluster.stop())
+  const holder = async () => (await cluster.client.until(lease, Boolean)).spec.holderIdentity
+  const first = await holder()
+  await cluster.settled()
+  await cluster.advance(300_000)
+  t.equal(await holder(), first, 'a live leader keeps its Lease')
+  await cluster.chaos.kill(first, { stayDown: true })
+  const { stdout } = await runNode([command, 'status', '--data-dir', cluster.dataDir])
+  t.match(
+    stdout.replace(/\s+/g, ' '),
+    new RegExp(`scheduler has no leader ${first} still holds the Lease; a new leader follows when it expires`)
+  )
+  await cluster.client.apply(pod)
+  await cluster.settled({ timeoutMs: 120_000 })
+  t.equal((await cluster.client.until(pod, Boolean)).spec.nodeName, 'worker-1')
+})
 
-t.test('settled() and a new start of the cluster pass the time of an old Lease', { timeout: 200_000 }, async t => {
+t.test('settled() and a new start of the cluster pass the time of an old Lease', async t => {
   const folder = testdir(t, { 'scheduler.json': JSON.stringify(schedulerConfiguration) })
   const options = {
     nodes: 1,

@@ -7,7 +7,7 @@ import { TraceReader } from '../../lib/runtime/trace/index.js'
 import { testdir } from '../support/testdir.js'
 import { statusOf, TestCluster, until } from './cli-cluster-harness.js'
 
-t.test('a live restore can be undone, and survives a restart and damaged members', { timeout: 300_000 }, async t => {
+t.test('a live restore can be undone, and survives a restart and damaged members', async t => {
   const directory = testdir(t)
   const dataDir = path.join(directory, 'data')
   const file = path.join(directory, 'backup.db')

@@ -15,7 +15,7 @@ const fetchStatus = (url: string): Promise<number> =>
     request.on('error', reject)
   })
 
-t.test('a Deployment survives the loss of the store leader and of a node', { timeout: 600_000 }, async t => {
+t.test('a Deployment survives the loss of the store leader and of a node', async t => {
   const cluster = await TestCluster.up()
   t.teardown(() => cluster.end('SIGKILL'))
   const readyPods = async () =>

@@ -15,7 +15,7 @@ const httpd = ['sh', '-c', 'mkdir -p /www; hostname >/www/index.html; exec httpd
 
 for (const runtime of ['stand-in', 'runc']) {
   const skip = runtime === 'runc' && (skipUnlessLong || registrySkipReason() || false)
-  t.test(`${runtime} gives the results of the simulator`, { skip, timeout: 600_000 }, async t => {
+  t.test(`${runtime} gives the results of the simulator`, { skip }, async t => {
     const folder = fs.mkdtempSync(`${tmpdir()}/kabuki-network-`)
     const registry = runtime === 'runc' ? await startRegistry(['busybox']) : undefined
     const cluster = await TestCluster.up({

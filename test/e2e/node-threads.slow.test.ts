@@ -8,7 +8,6 @@ import { Client } from '../../lib/testing/index.js'
 import { skipUnlessLong } from '../support/long.js'
 import { TestCluster, until } from './cli-cluster-harness.js'
 
-const timeout = 600_000
 /**
  * How long the test waits to confirm that no response arrives. A slow machine can only delay responses further, so it
  * cannot make this check fail.
@@ -59,7 +58,7 @@ async function assertPauseStallsPortForward(t: Test, cluster: TestCluster): Prom
   await until('the second response comes', async () => responses() === 2)
 }
 
-t.test('by default each kubelet and kube-proxy has its own thread', { skip: skipUnlessLong, timeout }, async t => {
+t.test('by default each kubelet and kube-proxy has its own thread', { skip: skipUnlessLong }, async t => {
   const cluster = await up(t)
   await assertPauseStallsPortForward(t, cluster)
   await cluster.kabukiOk('chaos', 'pause', 'worker-2/kubelet')
@@ -67,7 +66,7 @@ t.test('by default each kubelet and kube-proxy has its own thread', { skip: skip
   t.strictSame(await threadsOf(cluster), ['worker-2/kube-proxy running', 'worker-2/kubelet paused'])
 })
 
-t.test('with --node-threads one, all nodes share a thread', { timeout }, async t => {
+t.test('with --node-threads one, all nodes share a thread', async t => {
   const cluster = await up(t, '--node-threads', 'one')
   t.strictSame(await threadsOf(cluster), ['root/nodes-1-2 running'])
   await assertPauseStallsPortForward(t, cluster)

@@ -28,7 +28,7 @@ const experiment = write(
   'cluster: { nodes: 1, stores: 1 }\ncontrollers: [leaky.ts]\nsteps: [{ wait: 10s }, { expect: { get: nodes, count: 1 } }]'
 )
 
-t.test('`chaos run --sim` exits with 2, and writes its JSON and JUnit reports', { timeout: 300_000 }, async t => {
+t.test('`chaos run --sim` exits with 2, and writes its JSON and JUnit reports', async t => {
   const { code, stdout, stderr } = await run('chaos', 'run', experiment, '--sim', '--junit', junit, '-o', 'json')
   t.equal(code, 2)
   t.match(stderr, outOfMemory)
@@ -36,13 +36,13 @@ t.test('`chaos run --sim` exits with 2, and writes its JSON and JUnit reports', 
   t.match(readFileSync(junit, 'utf8'), outOfMemory)
 })
 
-t.test('a study without a result exits with 2', { skip: skipUnlessLong, timeout: 300_000 }, async t => {
+t.test('a study without a result exits with 2', { skip: skipUnlessLong }, async t => {
   const { code, stdout, stderr } = await run('study', experiment, '--seeds', '1')
   t.equal(code, 2)
   t.match((stdout + stderr).replaceAll(/\s+/g, ' '), outOfMemory)
 })
 
-t.test('a traced seed of `sim` exits with 2', { skip: skipUnlessLong, timeout: 300_000 }, async t => {
+t.test('a traced seed of `sim` exits with 2', { skip: skipUnlessLong }, async t => {
   const system = write(
     'system.ts',
     `import { defineSystem, start } from 'kabuki/actors'

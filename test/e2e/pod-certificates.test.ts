@@ -69,7 +69,7 @@ function createSignerHarness(cluster: RunningCluster) {
   return { client, pending, respond, issue, event, running }
 }
 
-t.test('trust bundles and pod certificates work with stand-in pods', { timeout: 120_000 }, async t => {
+t.test('trust bundles and pod certificates work with stand-in pods', async t => {
   const cluster = await startCluster({ kubernetesVersion: '1.37' })
   t.teardown(() => cluster.stop())
   const { client, pending, respond, issue, event, running } = createSignerHarness(cluster)
@@ -235,26 +235,22 @@ t.test('trust bundles and pod certificates work with stand-in pods', { timeout: 
   })
 })
 
-t.test(
-  'a simulated pod starts only once it has its certificate and trust bundle',
-  { skip, timeout: 120_000 },
-  async t => {
-    const cluster = await startCluster({ kubernetesVersion: '1.37', runtime: 'simulated' })
-    t.teardown(() => cluster.stop())
-    const { client, pending, respond, issue, event, running } = createSignerHarness(cluster)
-    await client.apply(['issued', 'denied', 'forgotten'].map(name => makePod(name)))
-    await respond(await pending('denied'), { conditions: [signerCondition('Denied')] })
-    await issue('issued')
-    await event(/permanently denied: reason="Because" message="so"/)
-    await event(/matched zero ClusterTrustBundles/)
-    await client.create(bundle)
-    await running('issued')
-    t.equal((await client.read(makePod('denied'))).status.phase, 'Pending')
+t.test('a simulated pod starts only once it has its certificate and trust bundle', { skip }, async t => {
+  const cluster = await startCluster({ kubernetesVersion: '1.37', runtime: 'simulated' })
+  t.teardown(() => cluster.stop())
+  const { client, pending, respond, issue, event, running } = createSignerHarness(cluster)
+  await client.apply(['issued', 'denied', 'forgotten'].map(name => makePod(name)))
+  await respond(await pending('denied'), { conditions: [signerCondition('Denied')] })
+  await issue('issued')
+  await event(/permanently denied: reason="Because" message="so"/)
+  await event(/matched zero ClusterTrustBundles/)
+  await client.create(bundle)
+  await running('issued')
+  t.equal((await client.read(makePod('denied'))).status.phase, 'Pending')
 
-    const forgotten = await pending('forgotten')
-    await cluster.advance(pastExpiryMs)
-    await client.until({ ...forgotten, apiVersion, kind: 'PodCertificateRequest' }, current => current === undefined)
-    await issue('forgotten', signer, 10_000)
-    await running('forgotten')
-  }
-)
+  const forgotten = await pending('forgotten')
+  await cluster.advance(pastExpiryMs)
+  await client.until({ ...forgotten, apiVersion, kind: 'PodCertificateRequest' }, current => current === undefined)
+  await issue('forgotten', signer, 10_000)
+  await running('forgotten')
+})

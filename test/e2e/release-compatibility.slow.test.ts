@@ -143,7 +143,7 @@ async function assertFirstReleaseObjects(t: Test, cluster: TestCluster): Promise
   await assertNoRollout(t, cluster, 'fcfb5f8')
 }
 
-t.test('a data directory of release fcfb5f8 opens with its objects and etcd data', { timeout: 300_000 }, async t => {
+t.test('a data directory of release fcfb5f8 opens with its objects and etcd data', async t => {
   const cluster = await startFromDataDir(t, 'fcfb5f8', ['--etcd-port', String(portStart + 50)])
   await assertFirstReleaseObjects(t, cluster)
   const pki = (file: string) => readFileSync(path.join(cluster.dataDir, 'pki', file))
@@ -223,7 +223,7 @@ async function assertVolumeData(t: Test, cluster: TestCluster): Promise<void> {
   t.equal(await execInPod('keeper', 'cat /h/note'), 'on-the-node\n')
 }
 
-t.test('a data directory of release f9b3146d opens with its objects and volumes', { timeout: 300_000 }, async t => {
+t.test('a data directory of release f9b3146d opens with its objects and volumes', async t => {
   const cluster = await startFromDataDir(t, 'f9b3146d')
   await assertVolumeData(t, cluster)
   await assertShopObjects(t, cluster, 'f9b3146d')
@@ -231,7 +231,7 @@ t.test('a data directory of release f9b3146d opens with its objects and volumes'
 
 t.test(
   'a snapshot of release f9b3146d is restored, and events report that its volumes are empty',
-  { skip: skipUnlessLong, timeout: 300_000 },
+  { skip: skipUnlessLong },
   async t => {
     const cluster = await startFromSnapshot(t, 'f9b3146d')
     await assertShopObjects(t, cluster, 'f9b3146d')
@@ -246,7 +246,7 @@ t.test(
 for (const release of recentReleases) {
   t.test(
     `a data directory of release ${release} opens with its volumes and its added node`,
-    { timeout: 300_000, skip: ['45ac9b6c', ...supersededReleases].includes(release) && skipUnlessLong },
+    { skip: ['45ac9b6c', ...supersededReleases].includes(release) && skipUnlessLong },
     async t => {
       const cluster = await startFromDataDir(t, release)
       await assertVolumeData(t, cluster)
@@ -261,7 +261,7 @@ for (const release of recentReleases) {
 
   t.test(
     `a snapshot of release ${release} is restored with its objects`,
-    { timeout: 300_000, skip: release !== '27ecd4436' && skipUnlessLong },
+    { skip: release !== '27ecd4436' && skipUnlessLong },
     async t => assertShopObjects(t, await startFromSnapshot(t, release), release)
   )
 }
@@ -293,13 +293,13 @@ for (const release of ['fcfb5f8', ...laterReleases] as const) {
   if (supersededReleases.includes(release)) continue
   t.test(
     `the data of release ${release} survives each upgrade up to the latest Kubernetes version`,
-    { ...longTestOptions, timeout: 600_000 },
+    { ...longTestOptions },
     async t => {
       const folder = mkdtempSync(path.join(tmpdir(), 'kabuki-released-'))
       t.teardown(() => rmSync(folder, { recursive: true, force: true }))
       execFileSync('tar', ['-xzf', path.join(releasesDir, release, 'data.tar.gz'), '-C', folder])
       for (const version of kubernetesVersions.slice(1)) {
-        await t.test(version, { timeout: 300_000 }, async t => {
+        await t.test(version, async t => {
           const cluster = await TestCluster.up({
             dataDir: path.join(folder, 'data'),
             args: ['--nodes=2', `--kubernetes-version=${version}`]

@@ -83,7 +83,7 @@ function objectsOf(name: string, use: Use, mark: string) {
   ]
 }
 
-t.test('no answer, trace or export has the value of a Secret', { timeout: 200_000 }, async t => {
+t.test('no answer, trace or export has the value of a Secret', async t => {
   const cluster = await startCluster({ nodes: 1, pagePort: await reservePorts(1) })
   t.teardown(() => cluster.stop())
   const run = async (...words) => (await runNode([command, ...words, '--data-dir', cluster.dataDir])).stdout

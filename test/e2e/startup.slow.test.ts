@@ -78,31 +78,27 @@ t.test(
   }
 )
 
-t.test(
-  'when three clusters start at once in one directory, one runs and the others report the conflict',
-  { timeout: 300_000 },
-  async t => {
-    const dataDir = path.join(testdir(t), 'new')
-    const args = ['--data-dir', dataDir, '--port', String(portStart), ...smallClusterArgs]
-    const instances = [spawnUp(args), spawnUp(args), spawnUp(args)]
-    await until('every process has started or failed', async () => instances.every(isUpOrFailed))
-    const running = instances.filter(isUp)
-    t.equal(running.length, 1)
-    for (const instance of instances.filter(instance => !isUp(instance)))
-      t.match(await instance.ended, {
-        code: 1,
-        stderr: `a cluster already runs on ${dataDir} (pid ${running[0]?.process.pid})`
-      })
-    t.hasStrict(await kubectl(dataDir, 'get', 'namespaces'), { code: 0 })
-    const { stdout } = await runNode([command, 'status', '--data-dir', dataDir])
-    t.match(stdout, /^leaders /m)
-    t.notMatch(stdout, /^timing /m, 'status does not name the default timing')
-    running[0]?.process.kill()
-    await running[0]?.ended
-  }
-)
+t.test('when three clusters start at once in one directory, one runs and the others report the conflict', async t => {
+  const dataDir = path.join(testdir(t), 'new')
+  const args = ['--data-dir', dataDir, '--port', String(portStart), ...smallClusterArgs]
+  const instances = [spawnUp(args), spawnUp(args), spawnUp(args)]
+  await until('every process has started or failed', async () => instances.every(isUpOrFailed))
+  const running = instances.filter(isUp)
+  t.equal(running.length, 1)
+  for (const instance of instances.filter(instance => !isUp(instance)))
+    t.match(await instance.ended, {
+      code: 1,
+      stderr: `a cluster already runs on ${dataDir} (pid ${running[0]?.process.pid})`
+    })
+  t.hasStrict(await kubectl(dataDir, 'get', 'namespaces'), { code: 0 })
+  const { stdout } = await runNode([command, 'status', '--data-dir', dataDir])
+  t.match(stdout, /^leaders /m)
+  t.notMatch(stdout, /^timing /m, 'status does not name the default timing')
+  running[0]?.process.kill()
+  await running[0]?.ended
+})
 
-t.test('kabuki up exits and leaves no files when it is interrupted during startup', { timeout: 300_000 }, async t => {
+t.test('kabuki up exits and leaves no files when it is interrupted during startup', async t => {
   const testDir = testdir(t, { temporary: {} })
   const temporary = path.join(testDir, 'temporary')
   const directories = (): string[] => readdirSync(temporary)
@@ -151,7 +147,7 @@ t.test('kabuki up exits and leaves no files when it is interrupted during startu
 
 t.test(
   'the cluster and commands tolerate a closed stdout, and suggested commands can be pasted into a shell',
-  { skip: skipUnlessUnixShell, timeout: 300_000 },
+  { skip: skipUnlessUnixShell },
   async t => {
     const dataDir = path.join(testdir(t), "it's here")
     mkdirSync(dataDir)

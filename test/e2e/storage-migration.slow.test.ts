@@ -54,7 +54,7 @@ async function migrate(group: string, resource: string, waitMs = 0): Promise<str
 
 t.before(() => restartWithKeys('old'))
 
-t.test('the old encryption key can be removed after a migration', { skip, timeout: 120_000 }, async t => {
+t.test('the old encryption key can be removed after a migration', { skip }, async t => {
   await cluster.client.apply(
     Array.from({ length: 20 }, (_, index) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name: `s${index}` } }))
   )
@@ -64,7 +64,7 @@ t.test('the old encryption key can be removed after a migration', { skip, timeou
   t.equal((await cluster.client.list('v1', 'Secret', { namespace: 'default' })).length, 20)
 })
 
-t.test("a CRD's old stored version is removed only after a successful migration", { timeout: 120_000 }, async t => {
+t.test("a CRD's old stored version is removed only after a successful migration", async t => {
   const { client } = cluster
   const crd = {
     apiVersion: 'apiextensions.k8s.io/v1',
@@ -111,7 +111,7 @@ t.test("a CRD's old stored version is removed only after a successful migration"
   t.match(findCondition(status.conditions, 'StorageMigrating'), { status: 'False', reason: 'MigrationSucceeded' })
 })
 
-t.test('a migration fails for a resource that is unknown or cannot be listed', { timeout: 120_000 }, async t => {
+t.test('a migration fails for a resource that is unknown or cannot be listed', async t => {
   t.match(await migrate('', 'bindings'), /does not support discovery operations/)
   t.equal(await migrate('example.com', 'absent', 60_000), 'resource does not exist in discovery')
 })

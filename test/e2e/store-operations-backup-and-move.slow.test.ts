@@ -32,7 +32,7 @@ async function up(t: import('tap').Test, dataDir: string, ...args: string[]): Pr
 const listConfigMapNames = async (cluster: TestCluster): Promise<string[]> =>
   (await cluster.get('configmaps')).items.map((item: any) => item.metadata.name as string)
 
-t.test('a running or stopped cluster can be saved, and restored as a new cluster', { timeout: 600_000 }, async t => {
+t.test('a running or stopped cluster can be saved, and restored as a new cluster', async t => {
   const directory = scratch
   const [file, stoppedFile, corruptFile] = ['running.snap', 'stopped.snap', 'broken.snap'].map(name =>
     path.join(directory, name)
@@ -190,69 +190,64 @@ t.test(
   }
 )
 
-t.test(
-  'a full disk makes the cluster read-only without a crash, and writes resume when space is freed',
-  { timeout: 600_000 },
-  async t => {
-    const disk = SmallDisk.mount(64)
-    if (disk === undefined)
-      return void t.pass('the cluster survives a full disk', {
-        skip: skipUnlessRoot || 'mounting a tmpfs is forbidden'
-      })
-    t.teardown(() => disk.unmount())
-    const missing = etcdctlSkipReason()
-    if (missing !== undefined) t.comment(`alarm list: ${missing}`)
-    const port = reservePorts(3)
-    const cluster = await up(t, path.join(disk.directory, 'data'), '--etcd-port', String(port))
-    const etcd = new Etcdctl(
-      cluster,
-      [0, 1, 2].map(index => `https://127.0.0.1:${port + index}`)
-    )
-    const alarms = async (): Promise<string[]> =>
-      (await etcd.ok('alarm', 'list')).split('\n').filter(line => line !== '')
-    t.equal((await createConfigMap(cluster, 'kept')).code, 0)
-    const before = await cluster.status()
-    const isFull = async (): Promise<boolean> =>
-      (await cluster.status()).actors.some(({ actor, alarms }: any) => actor === 'store' && alarms === 'NOSPACE')
-    disk.fill(true)
-    const accepted: string[] = []
-    for (let i = 0; ; i++) {
-      // The data is random, because repetitive data would be compressed.
-      const { code, stderr } = await createConfigMap(cluster, `filler-${i}`, randomBytes(450_000).toString('hex'))
-      if (code === 0) accepted.push(`filler-${i}`)
-      else {
-        t.match(stderr, /database space exceeded/, 'the write is rejected with an out-of-space error')
-        break
-      }
-      if (i === 20) return t.fail('the store accepted 20 MB although the disk is full')
+t.test('a full disk makes the cluster read-only without a crash, and writes resume when space is freed', async t => {
+  const disk = SmallDisk.mount(64)
+  if (disk === undefined)
+    return void t.pass('the cluster survives a full disk', {
+      skip: skipUnlessRoot || 'mounting a tmpfs is forbidden'
+    })
+  t.teardown(() => disk.unmount())
+  const missing = etcdctlSkipReason()
+  if (missing !== undefined) t.comment(`alarm list: ${missing}`)
+  const port = reservePorts(3)
+  const cluster = await up(t, path.join(disk.directory, 'data'), '--etcd-port', String(port))
+  const etcd = new Etcdctl(
+    cluster,
+    [0, 1, 2].map(index => `https://127.0.0.1:${port + index}`)
+  )
+  const alarms = async (): Promise<string[]> => (await etcd.ok('alarm', 'list')).split('\n').filter(line => line !== '')
+  t.equal((await createConfigMap(cluster, 'kept')).code, 0)
+  const before = await cluster.status()
+  const isFull = async (): Promise<boolean> =>
+    (await cluster.status()).actors.some(({ actor, alarms }: any) => actor === 'store' && alarms === 'NOSPACE')
+  disk.fill(true)
+  const accepted: string[] = []
+  for (let i = 0; ; i++) {
+    // The data is random, because repetitive data would be compressed.
+    const { code, stderr } = await createConfigMap(cluster, `filler-${i}`, randomBytes(450_000).toString('hex'))
+    if (code === 0) accepted.push(`filler-${i}`)
+    else {
+      t.match(stderr, /database space exceeded/, 'the write is rejected with an out-of-space error')
+      break
     }
-    t.ok(await isFull(), 'the status shows the NOSPACE alarm')
-    if (missing === undefined) {
-      await until('all three members are listed', async () => (await alarms()).length === 3)
-      for (const line of await alarms()) t.match(line, /^memberID:\d+ alarm:NOSPACE/)
-      t.equal(await etcd.ok('alarm', 'disarm'), '', 'a client cannot disarm the alarm of a full disk')
-      t.match(await etcd.expectError('put', 'a', 'b'), 'database space exceeded')
-    }
-    const found = await listConfigMapNames(cluster)
-    t.ok(
-      ['kept', ...accepted].every(name => found.includes(name)),
-      'reads are served, and include every acknowledged write'
-    )
-    disk.fill(false)
-    await until('there is space again', async () => !(await isFull()))
-    if (missing === undefined) await until('no alarm is listed', async () => (await alarms()).length === 0)
-    // Each attempt has its own name, because a failed create may still have taken effect.
-    let attempts = 0
-    await until('a write is accepted', async () => (await createConfigMap(cluster, `after-${++attempts}`)).code === 0)
-    const after = await cluster.status()
-    const storeRestarts = ({ actors }: typeof after): unknown =>
-      actors.filter(({ actor }) => actor === 'store').map(({ address, restarts }: any) => [address, restarts])
-    t.strictSame(storeRestarts(after), storeRestarts(before), 'no store member has restarted')
-    await cluster.end()
+    if (i === 20) return t.fail('the store accepted 20 MB although the disk is full')
   }
-)
+  t.ok(await isFull(), 'the status shows the NOSPACE alarm')
+  if (missing === undefined) {
+    await until('all three members are listed', async () => (await alarms()).length === 3)
+    for (const line of await alarms()) t.match(line, /^memberID:\d+ alarm:NOSPACE/)
+    t.equal(await etcd.ok('alarm', 'disarm'), '', 'a client cannot disarm the alarm of a full disk')
+    t.match(await etcd.expectError('put', 'a', 'b'), 'database space exceeded')
+  }
+  const found = await listConfigMapNames(cluster)
+  t.ok(
+    ['kept', ...accepted].every(name => found.includes(name)),
+    'reads are served, and include every acknowledged write'
+  )
+  disk.fill(false)
+  await until('there is space again', async () => !(await isFull()))
+  if (missing === undefined) await until('no alarm is listed', async () => (await alarms()).length === 0)
+  // Each attempt has its own name, because a failed create may still have taken effect.
+  let attempts = 0
+  await until('a write is accepted', async () => (await createConfigMap(cluster, `after-${++attempts}`)).code === 0)
+  const after = await cluster.status()
+  const storeRestarts = ({ actors }: typeof after): unknown =>
+    actors.filter(({ actor }) => actor === 'store').map(({ address, restarts }: any) => [address, restarts])
+  t.strictSame(storeRestarts(after), storeRestarts(before), 'no store member has restarted')
+  await cluster.end()
+})
 
-t.test('a restore onto a full disk says so, and changes nothing', { timeout: 600_000 }, async t => {
+t.test('a restore onto a full disk says so, and changes nothing', async t => {
   const disk = SmallDisk.mount(64)
   if (disk === undefined)
     return void t.pass('a restore reports a full disk', { skip: skipUnlessRoot || 'mounting a tmpfs is forbidden' })

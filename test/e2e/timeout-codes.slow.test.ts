@@ -12,7 +12,7 @@ const errorOf = (work: Promise<unknown>) =>
     error => error
   )
 
-t.test("kabuki's own failures are told from bad input by their codes", { timeout: 180_000 }, async t => {
+t.test("kabuki's own failures are told from bad input by their codes", async t => {
   const cluster = await startCluster({ runtime: 'simulated' })
   t.teardown(() => cluster.stop())
   const socket = controlSocketPath(cluster.dataDir)

@@ -60,7 +60,7 @@ const manifest = {
   ]
 }
 
-t.test('clients authenticate with tokens from pods, Secrets and a token file', { timeout: 300_000 }, async t => {
+t.test('clients authenticate with tokens from pods, Secrets and a token file', async t => {
   const directory = testdir(t, {
     'lister.mjs': listerSource,
     'all.json': JSON.stringify(manifest),

@@ -26,7 +26,7 @@ const fetchPage = (url: string): Promise<string | false> =>
     request.on('error', reject)
   })
 
-t.test('a typical user session works with the real kubectl', { timeout: 600_000 }, async t => {
+t.test('a typical user session works with the real kubectl', async t => {
   const cluster = await TestCluster.up()
   t.teardown(async () => {
     await cluster.end('SIGKILL')

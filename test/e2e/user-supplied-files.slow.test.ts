@@ -68,7 +68,7 @@ t.test('the scheduler uses the Lease named in its configuration for leader elect
   t.equal((await cluster.get('componentstatus', 'scheduler')).conditions[0].status, 'True')
 })
 
-t.test('static pods are kept in sync with the manifest folder and the manifest URL', { timeout: 600_000 }, async t => {
+t.test('static pods are kept in sync with the manifest folder and the manifest URL', async t => {
   const first = await untilPodsRun('closed one two wide')
   t.equal(first.get('wide').spec.terminationGracePeriodSeconds, 8, 'a number with a leading zero is octal')
   await untilStaticPodEvent('broken.yaml: yaml: line')
@@ -86,47 +86,43 @@ t.test('static pods are kept in sync with the manifest folder and the manifest U
   )
 })
 
-t.test(
-  'unusual keys and bytes pass unchanged through the API, volumes and environment variables',
-  { timeout: 600_000 },
-  async t => {
-    const textWithBom = `\ufeff${'long '.repeat(20)}`
-    const keys = ['__proto__', 'constructor', 'toJSON']
-    const data = Object.fromEntries([
-      ...keys.map(key => [key, `of ${key}`]),
-      ['marked', textWithBom],
-      ['short', '\ufeffa']
-    ])
-    const script = [
-      ...Object.keys(data).flatMap(key => [`cat /map/${key} /secret/${key}`, `printenv ${key}`, `printenv S${key}`]),
-      'cat /map/marked > /dev/termination-log'
-    ].join('\n')
-    const container = {
-      name: 'a',
-      image: 'busybox',
-      command: ['sh', '-ec', script],
-      envFrom: [{ configMapRef: { name: 'odd' } }, { prefix: 'S', secretRef: { name: 'odd' } }],
-      volumeMounts: ['map', 'secret'].map(name => ({ name, mountPath: `/${name}` }))
-    }
-    const volumes = [
-      { name: 'map', configMap: { name: 'odd' } },
-      { name: 'secret', secret: { secretName: 'odd' } }
-    ]
-    const items = [
-      { kind: 'ConfigMap', data },
-      { kind: 'Secret', stringData: data },
-      { kind: 'Pod', spec: { restartPolicy: 'Never', containers: [container], volumes } }
-    ].map(item => ({ apiVersion: 'v1', metadata: { name: 'odd' }, ...item }))
-    const file = path.join(folder, 'odd.json')
-    writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
-    await cluster.kubectlOk('create', '-f', file)
-    t.equal(JSON.stringify((await cluster.get('configmap', 'odd')).data, Object.keys(data)), JSON.stringify(data))
-    const { terminated } = await until('the container has terminated', async () => {
-      const state = (await cluster.get('pod', 'odd')).status.containerStatuses?.[0].state
-      return state?.terminated !== undefined && state
-    })
-    t.equal(terminated.message, textWithBom)
-    const expected = Object.values<string>(data).map(value => `${value}${value}${value}\n${value}\n`)
-    t.equal(await cluster.kubectlOk('logs', 'odd'), expected.join(''))
+t.test('unusual keys and bytes pass unchanged through the API, volumes and environment variables', async t => {
+  const textWithBom = `\ufeff${'long '.repeat(20)}`
+  const keys = ['__proto__', 'constructor', 'toJSON']
+  const data = Object.fromEntries([
+    ...keys.map(key => [key, `of ${key}`]),
+    ['marked', textWithBom],
+    ['short', '\ufeffa']
+  ])
+  const script = [
+    ...Object.keys(data).flatMap(key => [`cat /map/${key} /secret/${key}`, `printenv ${key}`, `printenv S${key}`]),
+    'cat /map/marked > /dev/termination-log'
+  ].join('\n')
+  const container = {
+    name: 'a',
+    image: 'busybox',
+    command: ['sh', '-ec', script],
+    envFrom: [{ configMapRef: { name: 'odd' } }, { prefix: 'S', secretRef: { name: 'odd' } }],
+    volumeMounts: ['map', 'secret'].map(name => ({ name, mountPath: `/${name}` }))
   }
-)
+  const volumes = [
+    { name: 'map', configMap: { name: 'odd' } },
+    { name: 'secret', secret: { secretName: 'odd' } }
+  ]
+  const items = [
+    { kind: 'ConfigMap', data },
+    { kind: 'Secret', stringData: data },
+    { kind: 'Pod', spec: { restartPolicy: 'Never', containers: [container], volumes } }
+  ].map(item => ({ apiVersion: 'v1', metadata: { name: 'odd' }, ...item }))
+  const file = path.join(folder, 'odd.json')
+  writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
+  await cluster.kubectlOk('create', '-f', file)
+  t.equal(JSON.stringify((await cluster.get('configmap', 'odd')).data, Object.keys(data)), JSON.stringify(data))
+  const { terminated } = await until('the container has terminated', async () => {
+    const state = (await cluster.get('pod', 'odd')).status.containerStatuses?.[0].state
+    return state?.terminated !== undefined && state
+  })
+  t.equal(terminated.message, textWithBom)
+  const expected = Object.values<string>(data).map(value => `${value}${value}${value}\n${value}\n`)
+  t.equal(await cluster.kubectlOk('logs', 'odd'), expected.join(''))
+})

@@ -283,7 +283,7 @@ class Run {
 }
 
 for (const seed of seeds)
-  t.test(`only the reclaim policy Delete removes a volume's files (seed ${seed})`, { timeout: 900_000 }, async t => {
+  t.test(`only the reclaim policy Delete removes a volume's files (seed ${seed})`, async t => {
     const run = new Run(seed, testdir(t))
     t.teardown(() => run.cluster?.end('SIGKILL'))
     await run.start()
@@ -297,7 +297,7 @@ for (const seed of seeds)
     t.strictSame(found, expected, 'pods read every file that was kept')
   })
 
-t.test('reset() applies the reclaim policy to the volumes that it removes', { timeout: 300_000 }, async t => {
+t.test('reset() applies the reclaim policy to the volumes that it removes', async t => {
   const cluster = await startCluster({ nodes: 1 })
   t.teardown(() => cluster.stop())
   const directories = () => fs.globSync('disks/worker-1/volumes/pvc-*', { cwd: cluster.dataDir })

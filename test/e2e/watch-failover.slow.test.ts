@@ -218,7 +218,6 @@ async function start(): Promise<Cluster> {
 
 t.test(
   '220 watchers miss no event unawares, and an informer catches up, when the store leader and the API server are killed',
-  { timeout: 600_000 },
   async t => {
     const cluster = await start()
     t.teardown(() => cluster.stop())
@@ -346,7 +345,7 @@ t.test(
 // sockets before it is killed.
 t.test(
   'the process survives when the API server is killed with many requests in flight',
-  { timeout: 600_000, skip: skipUnlessLong },
+  { skip: skipUnlessLong },
   async t => {
     const cluster = await start()
     t.teardown(() => cluster.stop())

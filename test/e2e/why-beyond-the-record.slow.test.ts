@@ -34,7 +34,7 @@ async function fillRecord(): Promise<void> {
   throw new Error('the record still has the pod')
 }
 
-t.test('a full record drops the changes of an object, but not what it waits for', { timeout: 400_000 }, async t => {
+t.test('a full record drops the changes of an object, but not what it waits for', async t => {
   await cluster.client.apply([held, pod])
   await cluster.client.request('DELETE', '/api/v1/namespaces/default/configmaps/held')
   await cluster.settled()

@@ -9,7 +9,7 @@ import { evictionMs, tolerations } from './short-toleration.js'
 const spec = { nodeName: 'worker-1', tolerations, containers: [{ name: 'web', image: 'nginx' }] }
 const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace: 'kube-public', name: 'web' }, spec }
 
-t.test('an eviction is explained while the whole control plane is down', { timeout: 200_000 }, async t => {
+t.test('an eviction is explained while the whole control plane is down', async t => {
   const cluster = await startCluster({ nodes: 2 })
   t.teardown(() => cluster.stop())
   const why = (...words) => runNode([command, 'why', ...words, '--data-dir', cluster.dataDir])

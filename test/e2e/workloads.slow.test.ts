@@ -19,34 +19,30 @@ import { schedulerArgs } from './workloads/scheduling.js'
  */
 const concurrentScenarios = 7
 
-t.test(
-  'typical workloads can be deployed with the real kubectl',
-  { timeout: 900_000, jobs: concurrentScenarios },
-  async t => {
-    const dataDir = mkdtempSync(join(tmpdir(), 'kabuki-e2e-'))
-    const cluster = await TestCluster.up({
-      dataDir,
-      args: [
-        ...schedulerArgs(dataDir),
-        ...encryptionAndAuditArgs(dataDir),
-        ...featureGateArgs(dataDir),
-        ...csiDriverArgs(dataDir)
-      ]
+t.test('typical workloads can be deployed with the real kubectl', { jobs: concurrentScenarios }, async t => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'kabuki-e2e-'))
+  const cluster = await TestCluster.up({
+    dataDir,
+    args: [
+      ...schedulerArgs(dataDir),
+      ...encryptionAndAuditArgs(dataDir),
+      ...featureGateArgs(dataDir),
+      ...csiDriverArgs(dataDir)
+    ]
+  })
+  t.teardown(async () => {
+    await cluster.end('SIGKILL')
+    cluster.remove()
+  })
+  for (const { name: namespace, title, skip, run } of scenarios)
+    t.test(title, { skip }, async t => {
+      await cluster.kubectlOk('create', 'namespace', namespace)
+      const kubectl = (...args) => cluster.kubectlOk('-n', namespace, ...args)
+      const apply = (...items) => {
+        const file = join(cluster.dataDir, `${namespace}-${randomUUID()}.json`)
+        writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
+        return kubectl('apply', '-f', file)
+      }
+      await run(t, { cluster, namespace, kubectl, apply })
     })
-    t.teardown(async () => {
-      await cluster.end('SIGKILL')
-      cluster.remove()
-    })
-    for (const { name: namespace, title, skip, run } of scenarios)
-      t.test(title, { skip }, async t => {
-        await cluster.kubectlOk('create', 'namespace', namespace)
-        const kubectl = (...args) => cluster.kubectlOk('-n', namespace, ...args)
-        const apply = (...items) => {
-          const file = join(cluster.dataDir, `${namespace}-${randomUUID()}.json`)
-          writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
-          return kubectl('apply', '-f', file)
-        }
-        await run(t, { cluster, namespace, kubectl, apply })
-      })
-  }
-)
+})

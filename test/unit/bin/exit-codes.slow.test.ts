@@ -20,9 +20,8 @@ const folder = testdir(t, {
 })
 const node = (args, options = {}) => spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8', ...options })
 const kabuki = (...args) => node([command, ...args])
-const timeout = 120_000
 
-t.test('a mistake gives 2 if the command has a verdict, and otherwise 1', { timeout }, async t => {
+t.test('a mistake gives 2 if the command has a verdict, and otherwise 1', async t => {
   const rows = {
     'chaos run --nope': 2,
     'chaos rn': 2,
@@ -39,7 +38,7 @@ t.test('a mistake gives 2 if the command has a verdict, and otherwise 1', { time
   t.equal(kabuki('check', '--help').status, 0)
 })
 
-t.test('a crash and an undecided history give 2', { timeout }, async t => {
+t.test('a crash and an undecided history give 2', async t => {
   t.equal(kabuki('check', 'good.jsonl').status, 0)
   t.equal(kabuki('check', 'empty.jsonl').status, 2)
   t.equal(node(['--require', join(folder, 'crash.cjs'), command, 'check', 'good.jsonl']).status, 2)
@@ -59,7 +58,7 @@ t.test('a report that is cut off in its file gives 2', { skip: skipUnlessLinux }
   })
 })
 
-t.test('random faults do not pass without a fault', { timeout }, async t => {
+t.test('random faults do not pass without a fault', async t => {
   const file = writeSystemFile(registerSource({ saves: true, faults: ['kill'] }))
   const noFault = { status: 2, stdout: /no fault was injected/ }
   t.match(kabuki('sim', file, '--seed', '1', '--for', '100ms'), noFault)
@@ -71,7 +70,7 @@ t.test('random faults do not pass without a fault', { timeout }, async t => {
   t.match(kabuki('chaos', 'run', '--seed', '1', '--for', '1ms'), noFault)
 })
 
-t.test('random faults check the API by default, and do not pass if they check nothing', { timeout }, async t => {
+t.test('random faults check the API by default, and do not pass if they check nothing', async t => {
   const cluster = await startCluster()
   t.teardown(() => cluster.stop())
   const args = ['chaos', 'run', '--seed', '1', '--for', '3s', '--data-dir', cluster.dataDir]

@@ -105,21 +105,13 @@ async function runScenario(host: StackingHost, seed: number, steps: number): Pro
   }
 }
 
-t.test(
-  'overlapping faults have the effects that the model predicts, in the simulator',
-  { timeout: 600_000 },
-  async t => {
-    for (const seed of seedsOf(isLong ? 300 : 8))
-      t.strictSame(await runScenario(simulatedHost(seed), seed, 40), [], `seed ${seed} matches the model`)
-  }
-)
+t.test('overlapping faults have the effects that the model predicts, in the simulator', async t => {
+  for (const seed of seedsOf(isLong ? 300 : 8))
+    t.strictSame(await runScenario(simulatedHost(seed), seed, 40), [], `seed ${seed} matches the model`)
+})
 
-t.test(
-  'overlapping faults have the effects that the model predicts, on threads',
-  { skip: skipUnlessLong, timeout: 1_200_000 },
-  async t => {
-    const bundled = await bundle('../../faults/stacking/actor-catalog.js')
-    for (const seed of seedsOf(6))
-      t.strictSame(await runScenario(await threadsHost(bundled), seed, 40), [], `seed ${seed} matches the model`)
-  }
-)
+t.test('overlapping faults have the effects that the model predicts, on threads', { skip: skipUnlessLong }, async t => {
+  const bundled = await bundle('../../faults/stacking/actor-catalog.js')
+  for (const seed of seedsOf(6))
+    t.strictSame(await runScenario(await threadsHost(bundled), seed, 40), [], `seed ${seed} matches the model`)
+})

@@ -86,19 +86,10 @@ t.test('killing the node loses nothing, not even mapped pages', { skip }, async 
   t.equal(outputs[1], 'new\nnew\n')
 })
 
-t.test(
-  'unsynced writes and mapped pages are written back after 30 s',
-  { skip: skip || skipUnlessLong, timeout: 120_000 },
-  async t => {
-    const { outputs } = await perform(
-      t,
-      `${writeMapped('mapped', false)}; echo new >file; sleep 36`,
-      totalLoss,
-      'cat *'
-    )
-    t.equal(outputs[1], 'new\nnew\n')
-  }
-)
+t.test('unsynced writes and mapped pages are written back after 30 s', { skip: skip || skipUnlessLong }, async t => {
+  const { outputs } = await perform(t, `${writeMapped('mapped', false)}; echo new >file; sleep 36`, totalLoss, 'cat *')
+  t.equal(outputs[1], 'new\nnew\n')
+})
 
 t.test('a volume holds its size, and faults take its space and fail its syncs', { skip }, async t => {
   const { outputs } = await perform(

@@ -23,7 +23,7 @@ const record = process.env.KABUKI_RECORD
 const upstream = record?.startsWith('http') ? record : undefined
 const rejectionsMin = 100
 
-t.test('forbidden requests get the responses recorded in forbidden-requests.txt', { timeout: 120_000 }, async t => {
+t.test('forbidden requests get the responses recorded in forbidden-requests.txt', async t => {
   const listedTokens = parseTokenFile(readFileSync(`${directory}/users.csv`, 'utf8'))
   const admissionPlugins = ['OwnerReferencesPermissionEnforcement']
   const settings = { bootstrapTokens: true }

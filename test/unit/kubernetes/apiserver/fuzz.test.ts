@@ -35,46 +35,38 @@ async function checkRoundTrip(cluster: TestCluster, path: string): Promise<strin
     : `changes by being written back: ${JSON.stringify([body, again.body])}`
 }
 
-t.test(
-  'every random request gets a valid response, and stored objects can be written back',
-  { timeout: 10 * longMs },
-  async t => {
-    const startMs = performance.now()
-    const statuses = new Map<string, number>()
-    let operations: OpenApiOperation[] | undefined
-    for (
-      let seed = firstSeed;
-      isLong ? performance.now() - startMs < longMs : seed < firstSeed + seedsDefault;
-      seed++
-    ) {
-      const cluster = await TestCluster.start()
-      operations ??= operationsOf((await cluster.get('/openapi/v2')).body)
-      const generator = new RequestGenerator(seed, operations)
-      await cluster.createDefaultServiceAccount()
-      for (let count = 0; count < requestsPerSeed; count++) {
-        const request = generator.request()
-        const describe = (message: string): string => `seed ${seed}, ${count}: ${message}\n${JSON.stringify(request)}`
-        const response = await cluster.request(request).catch(error => ({ status: 0, body: String(error) }))
-        const problem = response.status === 0 ? 'no answer' : checkResponse(response)
-        if (problem !== undefined) t.fail(describe(problem), { answer: response })
-        if (response.status === 0) break
-        const key = `${request.method} ${response.status}`
-        statuses.set(key, (statuses.get(key) ?? 0) + 1)
-        const path = request.path.split('?', 1)[0] as string
-        const isWritten =
-          response.status < 300 &&
-          request.method !== 'GET' &&
-          request.method !== 'DELETE' &&
-          response.body?.metadata?.name
-        if (!isWritten || request.path.includes('dryRun')) continue
-        const written = request.method === 'POST' ? `${path}/${response.body.metadata.name}` : path
-        if (request.method === 'POST') generator.addExistingPath(written)
-        const roundTripProblem = await checkRoundTrip(cluster, written)
-        if (roundTripProblem !== undefined) t.fail(describe(roundTripProblem))
-      }
-      cluster.close()
+t.test('every random request gets a valid response, and stored objects can be written back', async t => {
+  const startMs = performance.now()
+  const statuses = new Map<string, number>()
+  let operations: OpenApiOperation[] | undefined
+  for (let seed = firstSeed; isLong ? performance.now() - startMs < longMs : seed < firstSeed + seedsDefault; seed++) {
+    const cluster = await TestCluster.start()
+    operations ??= operationsOf((await cluster.get('/openapi/v2')).body)
+    const generator = new RequestGenerator(seed, operations)
+    await cluster.createDefaultServiceAccount()
+    for (let count = 0; count < requestsPerSeed; count++) {
+      const request = generator.request()
+      const describe = (message: string): string => `seed ${seed}, ${count}: ${message}\n${JSON.stringify(request)}`
+      const response = await cluster.request(request).catch(error => ({ status: 0, body: String(error) }))
+      const problem = response.status === 0 ? 'no answer' : checkResponse(response)
+      if (problem !== undefined) t.fail(describe(problem), { answer: response })
+      if (response.status === 0) break
+      const key = `${request.method} ${response.status}`
+      statuses.set(key, (statuses.get(key) ?? 0) + 1)
+      const path = request.path.split('?', 1)[0] as string
+      const isWritten =
+        response.status < 300 &&
+        request.method !== 'GET' &&
+        request.method !== 'DELETE' &&
+        response.body?.metadata?.name
+      if (!isWritten || request.path.includes('dryRun')) continue
+      const written = request.method === 'POST' ? `${path}/${response.body.metadata.name}` : path
+      if (request.method === 'POST') generator.addExistingPath(written)
+      const roundTripProblem = await checkRoundTrip(cluster, written)
+      if (roundTripProblem !== undefined) t.fail(describe(roundTripProblem))
     }
-    t.comment(Object.fromEntries([...statuses].sort()))
-    t.ok((statuses.get('POST 201') ?? 0) > 20, 'some of the random requests create objects')
+    cluster.close()
   }
-)
+  t.comment(Object.fromEntries([...statuses].sort()))
+  t.ok((statuses.get('POST 201') ?? 0) > 20, 'some of the random requests create objects')
+})

@@ -34,7 +34,7 @@ async function sendToUpstream({
   return { status: response.status, body: text.startsWith('{') ? JSON.parse(text) : text }
 }
 
-t.test('invalid requests get the responses recorded in invalid-requests.txt', { timeout: 300_000 }, async t => {
+t.test('invalid requests get the responses recorded in invalid-requests.txt', async t => {
   const cluster = upstream === undefined ? await TestCluster.start() : undefined
   t.teardown(() => cluster?.close())
   const entries = splitTranscript(readFileSync(file, 'utf8'))

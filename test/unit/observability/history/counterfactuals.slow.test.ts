@@ -21,7 +21,7 @@ t.test('the plans draw from every kind of fault', async t => {
   )
 })
 
-t.test('a change needs the faults that its answer names, and no others', { timeout: 0 }, async t => {
+t.test('a change needs the faults that its answer names, and no others', async t => {
   const verdicts = []
   for (let seed = Number(FIRST_SEED); verdicts.length < Number(ANSWERS); seed++) {
     const plan = planFaults(seed, 'simulator')

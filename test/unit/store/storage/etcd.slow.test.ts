@@ -10,7 +10,6 @@ import { findEtcd, RealEtcd } from './real-etcd.js'
 import { startStorageOnThreads } from './threads-harness.js'
 
 const found = findEtcd()
-const timeoutMs = 600_000
 /** This equals the timeout of the API server's first attempt. */
 const attemptMs = 1_000
 const everyKey = { key: '\0', end: '\0', startRevision: 0 }
@@ -107,7 +106,7 @@ else {
     return { ...storage, close }
   })
 
-  t.test('two clusters can share one etcd and its compaction', { timeout: timeoutMs }, async t => {
+  t.test('two clusters can share one etcd and its compaction', async t => {
     const etcd = await RealEtcd.start(found.etcd, 3)
     const compactEveryMs = 400
     const [one, two] = await Promise.all([
@@ -160,7 +159,7 @@ else {
 
   t.test(
     'when etcd members die or hang, writes continue and a reopened watch neither misses nor repeats events',
-    { skip: skipUnlessLong, timeout: timeoutMs },
+    { skip: skipUnlessLong },
     async t => {
       const etcd = await RealEtcd.start(found.etcd, 3)
       const storage = await startStorage(etcd.urls)
@@ -203,7 +202,6 @@ else {
 
   t.test(
     'an unusable etcd is rejected with the reason, and a write that may have happened is reported as indefinite',
-    { timeout: timeoutMs },
     async t => {
       const old = await fakeEtcd('3.3.10')
       const [a, b, guarded] = await Promise.all([

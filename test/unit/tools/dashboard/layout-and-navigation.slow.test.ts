@@ -61,87 +61,83 @@ function findOverlaps(selectors) {
   )
 }
 
-t.test(
-  "the dashboard's layout and navigation work in Chromium",
-  { ...unlessChromium, timeout: 3 * timeout },
-  async t => {
-    const { page, pageErrors } = await openTrace(t, trace, timeout)
-    const displayedTime = () => page.getByLabel('Displayed time').first().textContent()
+t.test("the dashboard's layout and navigation work in Chromium", { ...unlessChromium }, async t => {
+  const { page, pageErrors } = await openTrace(t, trace, timeout)
+  const displayedTime = () => page.getByLabel('Displayed time').first().textContent()
 
-    await t.test('clicking an entry in the event feed shows the state at its time', async t => {
-      await page.getByRole('button', { name: /store becomes leader in term 2 6 ms after its predecessor died/ }).click()
-      t.match(await displayedTime(), /^4\.006/)
-      await page.getByRole('button', { name: /'s store, leader$/ }).waitFor()
-      await page.getByRole('button', { name: /'s store, down$/ }).waitFor()
-      await page.keyboard.press('ArrowLeft')
-      t.match(await displayedTime(), /^4\.000/)
-      await page.keyboard.press('Home')
-      t.match(await displayedTime(), /^0\.00/)
-      await page.keyboard.press('End')
-      t.match(await displayedTime(), /^9\.0/)
-    })
+  await t.test('clicking an entry in the event feed shows the state at its time', async t => {
+    await page.getByRole('button', { name: /store becomes leader in term 2 6 ms after its predecessor died/ }).click()
+    t.match(await displayedTime(), /^4\.006/)
+    await page.getByRole('button', { name: /'s store, leader$/ }).waitFor()
+    await page.getByRole('button', { name: /'s store, down$/ }).waitFor()
+    await page.keyboard.press('ArrowLeft')
+    t.match(await displayedTime(), /^4\.000/)
+    await page.keyboard.press('Home')
+    t.match(await displayedTime(), /^0\.00/)
+    await page.keyboard.press('End')
+    t.match(await displayedTime(), /^9\.0/)
+  })
 
-    await t.test("an actor's details open by keyboard, and a trace file offers no fault actions", async t => {
-      await page.getByRole('button', { name: /'s store, leader$/ }).press('Enter')
-      const details = page.getByRole('complementary', { name: 'Details' })
-      const focused = name =>
-        page.waitForFunction(label => document.activeElement?.getAttribute('aria-label') === label, name)
-      await details.getByRole('heading', { name: "control-2's store" }).waitFor()
-      t.equal(await details.getByRole('button', { name: 'Kill' }).count(), 0)
-      await focused('Details') // Opening the details with the keyboard moves the focus to them.
-      await page.keyboard.press('Escape')
-      await details.waitFor({ state: 'detached' })
-      await focused("control-2's store, leader") // Closing the details returns the focus to the actor.
-    })
+  await t.test("an actor's details open by keyboard, and a trace file offers no fault actions", async t => {
+    await page.getByRole('button', { name: /'s store, leader$/ }).press('Enter')
+    const details = page.getByRole('complementary', { name: 'Details' })
+    const focused = name =>
+      page.waitForFunction(label => document.activeElement?.getAttribute('aria-label') === label, name)
+    await details.getByRole('heading', { name: "control-2's store" }).waitFor()
+    t.equal(await details.getByRole('button', { name: 'Kill' }).count(), 0)
+    await focused('Details') // Opening the details with the keyboard moves the focus to them.
+    await page.keyboard.press('Escape')
+    await details.waitFor({ state: 'detached' })
+    await focused("control-2's store, leader") // Closing the details returns the focus to the actor.
+  })
 
-    await t.test(
-      'a damaged trace file shows an error and keeps the current trace, and a valid file replaces it',
-      async t => {
-        const choose = text =>
-          page.locator('input[type=file]').setInputFiles({ name: 'a.trace', mimeType: '', buffer: Buffer.from(text) })
-        await choose(trace.slice(0, 500))
-        await page.getByText(/line \d is incomplete/).waitFor()
-        t.equal(await page.locator('.source').textContent(), 'three stores')
-        await choose(trace.replace('three stores', 'another'))
-        await page.getByText('another').waitFor()
-      }
-    )
+  await t.test(
+    'a damaged trace file shows an error and keeps the current trace, and a valid file replaces it',
+    async t => {
+      const choose = text =>
+        page.locator('input[type=file]').setInputFiles({ name: 'a.trace', mimeType: '', buffer: Buffer.from(text) })
+      await choose(trace.slice(0, 500))
+      await page.getByText(/line \d is incomplete/).waitFor()
+      t.equal(await page.locator('.source').textContent(), 'three stores')
+      await choose(trace.replace('three stores', 'another'))
+      await page.getByText('another').waitFor()
+    }
+  )
 
-    await t.test("a trace of a real cluster shows times of day in the browser's time zone", async t => {
-      const live = trace
-        .replace('"simulator"', '"cluster"')
-        .replace('"beganMs":0', `"beganMs":${new Date(2026, 5, 1, 14, 3, 0).getTime()}`)
-      await page.locator('input[type=file]').setInputFiles({ name: 'a.trace', mimeType: '', buffer: Buffer.from(live) })
-      await page.getByRole('button', { name: /^14:03:04\.006 .*store becomes leader/ }).waitFor()
-      t.equal(await displayedTime(), '14:03:09.000')
-    })
+  await t.test("a trace of a real cluster shows times of day in the browser's time zone", async t => {
+    const live = trace
+      .replace('"simulator"', '"cluster"')
+      .replace('"beganMs":0', `"beganMs":${new Date(2026, 5, 1, 14, 3, 0).getTime()}`)
+    await page.locator('input[type=file]').setInputFiles({ name: 'a.trace', mimeType: '', buffer: Buffer.from(live) })
+    await page.getByRole('button', { name: /^14:03:04\.006 .*store becomes leader/ }).waitFor()
+    t.equal(await displayedTime(), '14:03:09.000')
+  })
 
-    await t.test('markup in a trace is shown as text, and the layout neither overflows nor overlaps', async t => {
-      await page.getByText('You kill <img src=x onerror=alert(1)>').first().waitFor()
-      for (const width of [1280, 800, 390]) {
-        await page.setViewportSize({ width, height: 800 })
-        t.ok(
-          await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth),
-          `the page does not overflow at ${width} pixels`
-        )
-      }
-      await page.getByRole('navigation', { name: 'Machines' }).waitFor()
-      await page.getByRole('button', { name: /'s store, leader$/ }).click()
-      await page.keyboard.press('?')
-      await page.getByRole('region', { name: 'Legend and shortcuts' }).waitFor()
-      await page.locator('input[type=file]').setInputFiles({ name: 'a.trace', mimeType: '', buffer: Buffer.from('?') })
-      await page.locator('.notice .bad').waitFor()
-      for (const width of [1280, 800, 390]) {
-        await page.setViewportSize({ width, height: 800 })
-        t.strictSame(
-          await page.evaluate(findOverlaps, ['#stage', '#view', '#side', '.notice', '.tabs', 'footer']),
-          [],
-          `no sections overlap at ${width} pixels`
-        )
-      }
-      await page.keyboard.press('2') // On a phone, selecting a view in any way shows it in place of the stage.
-      await page.getByRole('tabpanel', { name: 'Raft' }).waitFor()
-      t.strictSame(pageErrors, [])
-    })
-  }
-)
+  await t.test('markup in a trace is shown as text, and the layout neither overflows nor overlaps', async t => {
+    await page.getByText('You kill <img src=x onerror=alert(1)>').first().waitFor()
+    for (const width of [1280, 800, 390]) {
+      await page.setViewportSize({ width, height: 800 })
+      t.ok(
+        await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth),
+        `the page does not overflow at ${width} pixels`
+      )
+    }
+    await page.getByRole('navigation', { name: 'Machines' }).waitFor()
+    await page.getByRole('button', { name: /'s store, leader$/ }).click()
+    await page.keyboard.press('?')
+    await page.getByRole('region', { name: 'Legend and shortcuts' }).waitFor()
+    await page.locator('input[type=file]').setInputFiles({ name: 'a.trace', mimeType: '', buffer: Buffer.from('?') })
+    await page.locator('.notice .bad').waitFor()
+    for (const width of [1280, 800, 390]) {
+      await page.setViewportSize({ width, height: 800 })
+      t.strictSame(
+        await page.evaluate(findOverlaps, ['#stage', '#view', '#side', '.notice', '.tabs', 'footer']),
+        [],
+        `no sections overlap at ${width} pixels`
+      )
+    }
+    await page.keyboard.press('2') // On a phone, selecting a view in any way shows it in place of the stage.
+    await page.getByRole('tabpanel', { name: 'Raft' }).waitFor()
+    t.strictSame(pageErrors, [])
+  })
+})

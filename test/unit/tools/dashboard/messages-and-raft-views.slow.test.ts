@@ -35,7 +35,7 @@ function recordTrace() {
   return { history, trace: [head, ...records].map(formatTraceLine).join('') }
 }
 
-t.test('the Messages and Raft views work in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
+t.test('the Messages and Raft views work in Chromium', { ...unlessChromium }, async t => {
   const { history, trace } = recordTrace()
   const { page, pageErrors } = await openTrace(t, trace, timeout)
   await page.getByRole('tab', { name: 'Messages' }).click()

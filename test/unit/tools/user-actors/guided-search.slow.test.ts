@@ -14,7 +14,6 @@ import { isLong, skipUnlessLong } from '../../../support/long.js'
 import { actorsImport, writeSystemFile } from './fixture-run-user-files.js'
 
 const raft = loadSystem(await importCompiled(compile('examples/actors/raft-fixed.ts')))
-const timeout = 600_000
 
 /**
  * The sender announces a number to two listeners, and saves it first only if `savesFirst` is set. Only a crash within
@@ -115,7 +114,7 @@ t.test(
 
 t.test(
   'the guided search reproducibly finds and shrinks a bug that needs a crash in the middle of a handler',
-  { skip: skipUnlessLong, timeout },
+  { skip: skipUnlessLong },
   async t => {
     const file = writeSystemFile(announcer(false))
     t.equal((await sim(file, '--seeds', '50', '--search', '0')).code, 0, 'unguided seeds miss the bug')
@@ -137,7 +136,6 @@ t.test(
 
 t.test(
   'when the guided search finds a bug, the JSON output still lists every seed, and JUnit reports the failure',
-  { timeout },
   async t => {
     const file = writeSystemFile(announcer(false))
     const junit = join(dirname(file), 'junit.xml')
@@ -150,7 +148,7 @@ t.test(
   }
 )
 
-t.test('a passing search reports its coverage, and says that it is not a proof', { timeout }, async t => {
+t.test('a passing search reports its coverage, and says that it is not a proof', async t => {
   const { code, stdout } = await sim(writeSystemFile(announcer(true)), '--seeds', '30')
   t.equal(code, 0)
   t.match(stdout, /\nHandlers that never ran in a\/sender: on\.unused\.\nThe search reached \d+ distinct states, /)
@@ -164,7 +162,7 @@ t.test('a passing search reports its coverage, and says that it is not a proof',
   )
 })
 
-t.test('invalid combinations of search flags are rejected', { timeout }, async t => {
+t.test('invalid combinations of search flags are rejected', async t => {
   const file = writeSystemFile(announcer(true))
   for (const [args, stderr] of [
     [['--search', '5'], /--search only applies to your own actors/],
@@ -179,7 +177,7 @@ t.test('invalid combinations of search flags are rejected', { timeout }, async t
 
 t.test(
   'the search finds the unsaved vote in the Raft example, and the fixed examples pass',
-  { skip: skipUnlessLong, timeout: 2 * timeout },
+  { skip: skipUnlessLong },
   async t => {
     t.match(await sim('examples/actors/raft.ts'), {
       code: 1,

@@ -122,7 +122,7 @@ t.test(
   }
 )
 
-t.test('a violated rule or invariant ends the run and is named in the output', { timeout }, async t => {
+t.test('a violated rule or invariant ends the run and is named in the output', async t => {
   const rows = [
     [
       systemFile('loop.js', 'for (;;);'),
@@ -142,7 +142,7 @@ t.test('a violated rule or invariant ends the run and is named in the output', {
 
 t.test(
   'saved state survives a kill, and Ctrl-C ends the run with a verdict, a complete trace and no leftover folder',
-  { skip: skipUnlessSignals, timeout },
+  { skip: skipUnlessSignals },
   async t => {
     const [scratch, trace] = [join(directory, 'scratch'), join(directory, 'run.trace')]
     mkdirSync(scratch)
@@ -168,7 +168,7 @@ t.test(
   }
 )
 
-t.test('changes to published state are printed only with --show-changes', { timeout }, async t => {
+t.test('changes to published state are printed only with --show-changes', async t => {
   const file = systemFile('changes.js', '', "!(facts['a/counter'].count > 2)")
   const run = (...flags: string[]): string =>
     spawnSync(process.execPath, [command, 'run', file, '--for', '1m', ...flags], { encoding: 'utf8' }).stdout
@@ -179,7 +179,7 @@ t.test('changes to published state are printed only with --show-changes', { time
   t.match(run('--show-changes'), /a\/counter +shows count=1\n(.*client +timeout\n)*.*shows count=2\n/)
 })
 
-t.test("under npx, hints get the prefix and the actors' logs do not", { timeout }, async t => {
+t.test("under npx, hints get the prefix and the actors' logs do not", async t => {
   const file = systemFile('hint.js', "ctx.log('see `kabuki status`')", "!(facts['a/counter'].count > 2)")
   const env = { ...process.env, npm_lifecycle_script: 'kabuki' }
   const { stdout } = spawnSync(process.execPath, [command, 'run', file, '--for', '1m'], { encoding: 'utf8', env })

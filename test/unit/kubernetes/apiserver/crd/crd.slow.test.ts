@@ -382,7 +382,7 @@ const maskTimes = text =>
 
 t.test(
   'kubectl can install an operator and use its custom resources',
-  { skip: skipUnlessLong || noKubectl, timeout: 120_000 },
+  { skip: skipUnlessLong || noKubectl },
   async t => {
     const cluster = await TestCluster.start({ listen: true })
     t.teardown(() => cluster.close())

@@ -313,7 +313,7 @@ const targets: Readonly<Record<string, FuzzTarget>> = {
   }
 }
 
-t.test('fuzzed input never causes an unexpected server error', { timeout: 600_000 }, async t => {
+t.test('fuzzed input never causes an unexpected server error', async t => {
   const firstSeed = Number(process.env.KABUKI_FUZZ_SEED ?? 1)
   const endMs = performance.now() + 30_000
   const failures: string[] = []

@@ -123,7 +123,7 @@ function speedUpFrames(): void {
 const membersOn = (page: Page): Promise<string[]> =>
   page.locator('.seat button').evaluateAll(all => all.map(({ ariaLabel }) => String(ariaLabel).replace(/:.*/, '')))
 
-t.test('the playground works in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
+t.test('the playground works in Chromium', { ...unlessChromium }, async t => {
   const folder = playgroundSite()
   const { server, url: address } = await serveSite(folder, 0)
   const browser = await openChromium()

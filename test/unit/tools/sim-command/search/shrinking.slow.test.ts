@@ -35,7 +35,7 @@ async function shrinkFirst(failing: readonly SeedResponse[]) {
   throw new Error('no seed shrinks to three strikes and fewer than half of its operations')
 }
 
-t.test('stale reads from a restarted member are found, and the failing seed shrinks', { timeout: 600_000 }, async t => {
+t.test('stale reads from a restarted member are found, and the failing seed shrinks', async t => {
   const results: SeedResponse[] = []
   const tasks = Array.from({ length: seedsMax }, (_, at) => ({
     module,
