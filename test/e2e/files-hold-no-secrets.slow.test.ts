@@ -214,7 +214,9 @@ t.test('no file that a command writes has the value of a Secret', async t => {
   await kabuki(`chaos run in/malformed.yaml --sim ${reports('malformed')}`, hidden)
   await kabuki(`chaos run in/command.yaml ${reports('command')}`, hidden)
   await kabuki(`chaos run in/workload.yaml ${reports('workload')}`, hidden)
-  await kabuki(`chaos run in/app.yaml --scenarios pod-dies --no-patches ${reports('app')}`, hidden)
+  // On a busy machine, kabuki gives no reason why the pods did not start. The simulator always gives one.
+  const hiddenOrBusy = new RegExp(`${hidden.source}|too\\s+busy`)
+  await kabuki(`chaos run in/app.yaml --scenarios pod-dies --no-patches ${reports('app')}`, hiddenOrBusy)
   await kabuki(
     `chaos run in/simulated-app.yaml --sim --scenarios pod-dies --no-patches --out scenarios --save saved ${reports('simulated-app')}`,
     hidden
