@@ -31,7 +31,7 @@ export const parts: readonly Part[] = [
       'tools/(chaos/|checkers/|sim-command/|study/(?!page)|dashboard/playground/election|user-actors/benchmark)'
     )
   },
-  { name: 'alone', lane: 'alone', files: startingWith('docs/chaos', 'e2e/(chaos-experiments|fault-effects)') },
+  { name: 'alone', lane: 'alone', files: startingWith('(docs|e2e)/(chaos\\.test|chaos-experiments|fault-effects)') },
   {
     name: 'longest',
     files: startingWith('platforms/', 'e2e/(advance-equals|database-examples|fault-table|planted|standard-scenarios)')

@@ -306,7 +306,7 @@ t.test('a client that resets many streams at once does not affect other connecti
   const { harness, calls, port } = await startServer()
   const other = clientOf(port)
   t.equal((await unary(other, 'echo', Buffer.from('a'))).value?.toString(), 'a')
-  // Avoid grpc-js here. On Node 24 it may not notice that its connection has ended, and its calls then hang.
+  // Unlike grpc-js, a plain session shows how each stream ends.
   const session = connectHttp2(`http://localhost:${port}`)
   session.on('error', () => undefined)
   const many = 1500
