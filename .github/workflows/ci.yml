@@ -53,11 +53,15 @@ jobs:
 
   dashboard:
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 20
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4]
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
-      - run: npm run test:long -- dashboard
+      - run: npm run test:long -- dashboard --shard ${{ matrix.shard }}/4
 
   # Tests that need Linux skip themselves. Windows checks out with core.autocrlf, and npm runs its scripts in cmd.exe.
   desktop:

@@ -98,7 +98,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/setup
       - run: npm run build
-      - run: sudo -E env "PATH=$PATH" KABUKI_LONG=1 "PLANS=*" TAP_TIMEOUT=0 node dist/test/e2e/planted-bugs-are-found.test.js
+      - run: sudo -E env "PATH=$PATH" KABUKI_LONG=1 "PLANS=*" TAP_TIMEOUT=0 node dist/test/e2e/planted-bugs-are-found.slow.test.js
 
   coverage:
     runs-on: ubuntu-24.04

@@ -18,7 +18,7 @@ export function selectFiles(files: readonly string[], path: string): string[] {
 }
 
 /** Deals the files out in turn, so that each shard gets some of every folder. An invalid shard gives undefined. */
-export function selectShard(files: readonly string[], shard: string): string[] | undefined {
+export function selectShard<File>(files: readonly File[], shard: string): File[] | undefined {
   const [number, count] = /^(\d+)\/(\d+)$/.exec(shard)?.slice(1).map(Number) ?? []
   if (!(number >= 1 && number <= count)) return undefined
   return files.filter((_, index) => index % count === number - 1)
