@@ -26,7 +26,7 @@ interface Row {
  */
 const rows: readonly Row[] = [
   { folders: /^simulation\/(matrix|probes)/, isIsolated: true, isSingleThreaded: true },
-  { folders: /^e2e\/(chaos-findings|lose-a-leader)/, isIsolated: true },
+  { folders: /^(bin\/study\.|e2e\/(chaos-findings|lose-a-leader))/, isIsolated: true },
   { folders: /^kubernetes\/apiserver\// },
   { folders: /^(simulation|faults)\//, isSingleThreaded: true },
   { folders: /^(runtime\/sim|tools\/sim-command|hosts\/simulator|observability\/history)\//, isSingleThreaded: true },
