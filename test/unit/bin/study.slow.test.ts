@@ -1,7 +1,7 @@
 // Tests `kabuki study` as a user runs it.
 
 import { spawn, spawnSync } from 'node:child_process'
-import { once } from 'node:events'
+import { on } from 'node:events'
 import { existsSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { text } from 'node:stream/consumers'
@@ -170,7 +170,8 @@ t.test(
     })
     t.teardown(() => child.kill('SIGKILL'))
     const output = text(child.stdout)
-    await once(child.stderr, 'data') // The first line of progress follows a finished run.
+    // On a busy machine, the first lines of progress come before any run has finished.
+    for await (const [line] of on(child.stderr, 'data')) if (/\b[1-9]\d* of [\d,]+ runs/.test(line)) break
     child.kill('SIGINT')
     t.match(await output, /^Interrupted after [1-9]\d* of 20000 runs[\s\S]*MEDIAN/)
   }
