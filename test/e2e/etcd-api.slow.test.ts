@@ -59,7 +59,9 @@ t.test('the etcd API works with real clients', { skip: skipReason ?? false }, as
   // The port before the first is for the test of a conflict.
   const first = reservePorts(5) + 1
   const endpoints = [0, 1, 2].map(at => `https://127.0.0.1:${first + at}`)
-  const cluster = await TestCluster.up({ args: ['--nodes', '0', '--etcd-port', String(first)] })
+  // With the default of half a second, a busy machine can cause an election, and etcdctl does not retry a write.
+  const electionArgs = ['--election-timeout', '5000']
+  const cluster = await TestCluster.up({ args: ['--nodes', '0', '--etcd-port', String(first), ...electionArgs] })
   t.teardown(async () => {
     await cluster.end()
     cluster.remove()
@@ -415,7 +417,8 @@ t.test('the etcd API works with real clients', { skip: skipReason ?? false }, as
       await etcd.ok('put', 'after', 'nothing')
       return seen().includes('PUT after nothing')
     })
-    await cluster.kabukiOk('chaos', 'kill', leader, '--for', '3s')
+    // The member returns after the election, because the watches of etcdctl require a leader.
+    await cluster.kabukiOk('chaos', 'kill', leader, '--for', '15s')
     t.equal(await etcd.okAt(otherEndpoints, 'put', 'after', 'death'), 'OK', 'a write waits for the next leader')
     t.equal(
       await etcd.okAt([endpoints[at] as string, ...otherEndpoints], 'get', 'after', '--print-value-only'),
