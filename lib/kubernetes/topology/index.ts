@@ -16,6 +16,7 @@ export {
   type AddedNode,
   controlMachineName,
   type NodeChanges,
+  type NodeSpec,
   nextNodeName,
   nodeIndexes,
   nodesMax,

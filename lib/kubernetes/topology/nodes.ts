@@ -12,6 +12,14 @@ export interface AddedNode {
   readonly capacity: Readonly<Record<string, string>>
 }
 
+/** A node as data. Nothing about it follows from its name. */
+export interface NodeSpec extends AddedNode {
+  readonly pool: string
+  readonly zone?: string | undefined
+  /** What pods may request. A resource that it does not name is allocatable in full. */
+  readonly allocatable?: Readonly<Record<string, string>> | undefined
+}
+
 /** The nodes that `kabuki node` has added to or removed from a cluster. No name is in both lists. */
 export interface NodeChanges {
   readonly added: readonly AddedNode[]

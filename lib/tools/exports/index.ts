@@ -1,0 +1,4 @@
+// Turns an export of a real cluster into the nodes and the stored objects of a new one (docs/reference/exports.md).
+// This folder does no I/O; `node` reads the files.
+
+export type { ClusterExport, ObjectName } from './cluster-export.js'
