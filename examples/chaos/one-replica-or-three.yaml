@@ -18,7 +18,7 @@ always:
   - { get: pods, selector: app=three, condition: Ready, atLeast: 2 }
 steps:
   - drain: worker-1
-  - { patch: node/worker-1, with: { spec: { unschedulable: false } } }
+  - uncordon: worker-1
   - drain: worker-2
-  - { patch: node/worker-2, with: { spec: { unschedulable: false } } }
+  - uncordon: worker-2
   - drain: worker-3

@@ -34,6 +34,7 @@ const namespace = text('Default: default.')
 const retriedFor = described('Repeats a request that the API does not serve, for this long.', ref('duration'))
 const within = described('The time limit. Default: 1m.', ref('duration'))
 const member = text('A member of the store, such as control-1.')
+const pool = text('The name of a pool.')
 const members = oneOrList(member)
 const valuesByPath = { type: 'object', additionalProperties: { type: ['string', 'number', 'boolean', 'null'] } }
 
@@ -116,6 +117,7 @@ const stepKinds = [
     }),
     continueOnFailure: described('Runs the later steps even if this one fails.', { type: 'boolean' })
   },
+  { uncordon: text('Lets a node take pods again.') },
   {
     store: described('Saves or restores the store or changes its members, as `kabuki store` does.', {
       anyOf: [
@@ -145,13 +147,21 @@ const stepKinds = [
   },
   { run: text('Runs a shell command with KUBECONFIG set.'), exitCode: integer(0, 255), within },
   { together: described('Runs steps in parallel.', ref('steps')) },
+  {
+    each: described(
+      'Repeats `steps` for each node of a pool, with its name in place of $node.',
+      object({ pool, atOnce: described('How many nodes are handled at a time. Default: 1.', integer(1)) }, ['pool'])
+    ),
+    steps: ref('steps')
+  },
   { steps: described('Runs steps in sequence.', ref('steps')) }
 ]
 
-const isGroup = fields => 'together' in fields || 'steps' in fields
 const measureFields = {
   measure: text('The name under which the time or count of this step is reported.'),
-  since: text('The name of the step at which the measure begins. Default: the last fault or `store` step.')
+  since: text(
+    'The name of the step at which the measure begins. Default: the last fault or `store` step, or the start of a group.'
+  )
 }
 
 const probeFields = {
@@ -282,8 +292,8 @@ const definitions = {
   step: {
     anyOf: stepKinds.map(fields =>
       object(
-        { ...fields, name, ...(isGroup(fields) ? {} : measureFields) },
-        Object.keys(fields).slice(0, 'with' in fields ? 2 : 1)
+        { ...fields, name, ...measureFields },
+        Object.keys(fields).slice(0, 'with' in fields || 'each' in fields ? 2 : 1)
       )
     )
   },

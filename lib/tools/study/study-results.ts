@@ -1,7 +1,7 @@
 // Collects the runs of a study, and builds the report that `-o json` prints. The report does not depend on the order in
 // which the runs finish.
 
-import { flattenSteps, unitOfMeasure } from '../chaos/experiment/index.js'
+import { unitOfMeasure, withNestedSteps } from '../chaos/experiment/index.js'
 import { compareVariants } from './comparison/comparison.js'
 import { SideRuns } from './comparison/side-runs.js'
 import { describeSide } from './comparison/sides.js'
@@ -92,7 +92,7 @@ export class StudyResults {
 
   #reportOf(variant: Variant, commandOf: CommandOf): VariantReport {
     const { number, experiment, assignments, source, side } = variant
-    const measures = flattenSteps(experiment.steps).flatMap(step =>
+    const measures = withNestedSteps(experiment.steps).flatMap(step =>
       step.measure === undefined ? [] : { name: step.measure.name, unit: unitOfMeasure(step) }
     )
     const vary = {

@@ -98,8 +98,8 @@ export function* simulateExperiment(
   )
   const run = new ExperimentRun(experiment, host, options.seed)
   for (; !host.checkStart(); yield run) host.tick()
-  const limitMs = (flattenSteps(experiment.steps).length + 1) * stepMsMax
   for (; run.tick(); yield run) {
+    const limitMs = (run.startedStepCount + 1) * stepMsMax
     if (host.nowMs() > limitMs)
       throw new Error(
         `the run has not ended after ${formatDuration(limitMs)} of simulated time, at "${run.activity}": report this as a bug of kabuki`

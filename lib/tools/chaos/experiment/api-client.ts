@@ -10,7 +10,7 @@ import {
   statusError
 } from '../../../kubernetes/client/index.js'
 import type { Pod } from '../../../kubernetes/kinds/index.js'
-import { evictionOf, isBeingDeleted, isDrained, isMap } from '../../../kubernetes/object/index.js'
+import { evictionOf, isMap } from '../../../kubernetes/object/index.js'
 import { concealContainerText, markPrivate, type TracedObject } from '../../../runtime/trace/index.js'
 import { type ApplyMethod, applyRequestOf, fallbackAfter, type ManifestObject } from '../../manifests/index.js'
 import {
@@ -216,22 +216,12 @@ export class ExperimentApiClient {
     return this.patch({ ...selectAll('nodes'), name: node }, { spec: { unschedulable: isCordoned } })
   }
 
-  /**
-   * Makes one eviction attempt for each pod that `kubectl drain` would evict. Returns the reason why the node is not
-   * drained yet, or undefined if it is.
-   */
-  *evictFrom(node: string, isChosen: (pod: Pod) => boolean = () => true): Task<string | undefined> {
-    const list = yield* this.#read<{ items: readonly Pod[] }>(
-      `/api/v1/pods${formatQuery({ fieldSelector: `spec.nodeName=${node}` })}`
-    )
-    if (!list.ok) return describeApiError(list.error)
-    const pods = list.value.items.filter(isDrained).filter(isChosen)
-    let reason = pods[0] && `${pods[0].metadata.name} is still terminating`
-    for (const pod of pods.filter(pod => !isBeingDeleted(pod))) {
-      const response = yield* awaitResult(this.#host.request({ method: 'POST', ...evictionOf(pod) }, readTimeoutMs))
-      if (!response.ok) reason = `${pod.metadata.name}: ${describeApiError(response.error)}`
-    }
-    return reason
+  listPodsOn(node: string): Task<ApiResult<{ readonly items: readonly Pod[] }>> {
+    return this.#read(`/api/v1/pods${formatQuery({ fieldSelector: `spec.nodeName=${node}` })}`)
+  }
+
+  evict(pod: Pod): Task<ApiResult<unknown>> {
+    return this.#write({ method: 'POST', ...evictionOf(pod) })
   }
 
   *#discoverGroupVersion(group: string, version: string): Task<ServedResource[]> {

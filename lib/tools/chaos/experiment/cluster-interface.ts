@@ -205,6 +205,16 @@ export function startDeadline(host: Pick<ExperimentHost, 'nowMs' | 'waitedMs'>, 
   return () => waitedMs() >= deadlineMs
 }
 
+/** Runs a task until it ends, or cancels it once `isOver`. */
+export function* runUntil(task: Task<unknown>, isOver: () => boolean): Task<boolean> {
+  try {
+    while (!isOver() && task.next().done !== true) yield
+    return true
+  } finally {
+    task.return(undefined)
+  }
+}
+
 /**
  * Runs tasks concurrently. If one returns false or throws, the others are cancelled, which runs their `finally` blocks.
  */

@@ -177,7 +177,10 @@ export const recordsMetrics = ({ series }: Experiment): boolean => series.some(e
 
 export interface Measure {
   readonly name: string
-  /** The name of the step at whose start the measure begins. The default is the last fault or `store` step. */
+  /**
+   * The name of the step at whose start the measure begins. The default is the last fault or `store` step,
+   * and for a group its own start.
+   */
   readonly since: string | undefined
 }
 
@@ -213,6 +216,7 @@ export type StepAction =
       /** If this is not empty, only the pods of these are evicted. A name is such as `deployment/web`. */
       readonly workloads?: readonly string[]
     }
+  | { readonly verb: 'uncordon'; readonly node: string }
   | { readonly verb: 'store'; readonly operation: StoreOperation; readonly withinMs: number }
   /** The answer must have each text of `contains`. */
   | { readonly verb: 'why'; readonly target: string; readonly namespace: string; readonly contains: readonly string[] }
@@ -222,22 +226,40 @@ interface StepOptions {
   readonly measure?: Measure
   /** The step does nothing, but still marks the moment at which later measures begin. */
   readonly isOmitted?: boolean
+  /**
+   * Returns the step for one node of an `each`. This is present if the step has the placeholder `$node`, in whose place
+   * its own fields have `placeholderNode`.
+   */
+  readonly forNode?: (node: string) => ActionStep
 }
 
-export type ActionStep = ExperimentElement & StepAction & StepOptions
-export type ExperimentStep =
-  ActionStep | (ExperimentElement & { readonly verb: 'together' | 'steps'; readonly steps: readonly ExperimentStep[] })
+export const placeholderNode = 'NODE'
 
-export const unitOfMeasure = (step: ActionStep): 'ms' | 'count' =>
+export type ActionStep = ExperimentElement & StepAction & StepOptions
+
+interface StepGroup extends ExperimentElement {
+  readonly steps: readonly ExperimentStep[]
+  readonly measure?: Measure
+}
+
+export type EachStep = StepGroup & { readonly verb: 'each'; readonly pool: string; readonly atOnce: number }
+export type GroupStep = EachStep | (StepGroup & { readonly verb: 'together' | 'steps' })
+export type ExperimentStep = ActionStep | GroupStep
+
+export const unitOfMeasure = (step: ExperimentStep): 'ms' | 'count' =>
   step.verb === 'count' && step.counted.type !== 'longestOutage' ? 'count' : 'ms'
 
 /** Whether later measures begin at this step, unless they name another. */
-export const startsMeasures = (step: ActionStep): boolean =>
+export const startsMeasures = (step: ExperimentStep): boolean =>
   step.verb === 'fault' || (step.verb === 'store' && step.operation.action !== 'save')
 
 /** Flattens nested groups of steps into their single steps, in file order. */
 export const flattenSteps = (steps: readonly ExperimentStep[]): readonly ActionStep[] =>
   steps.flatMap(step => ('steps' in step ? flattenSteps(step.steps) : [step]))
+
+/** Returns the groups and the single steps, in file order. */
+export const withNestedSteps = (steps: readonly ExperimentStep[]): readonly ExperimentStep[] =>
+  steps.flatMap(step => ('steps' in step ? [step, ...withNestedSteps(step.steps)] : [step]))
 
 /** Returns every object that the experiment applies, at first or in a step. */
 export const manifestsOf = ({ manifests, steps }: Experiment): Manifest[] => [
@@ -260,6 +282,8 @@ export const formatProblemAt = (
 /** The size limit for the experiment file. */
 export const fileBytesMax = 1 << 20
 export const stepsMax = 1_000
+/** The limit on the number of steps that one `each` runs. */
+export const repetitionsMax = 10_000
 export const depthMax = 4
 export const objectsMax = 1_000
 export const measuresMax = 20

@@ -41,7 +41,8 @@ export {
   type ProbeWithBounds,
   probesMax,
   recordsMetrics,
-  unitOfMeasure
+  unitOfMeasure,
+  withNestedSteps
 } from './experiment.js'
 export {
   nearestLine,

@@ -3,14 +3,14 @@
 import type { ConfigReader } from '../../../kubernetes/object/index.js'
 import { readCondition, readSelection } from './expected-condition.js'
 import {
-  type ActionStep,
   type Counted,
   type Experiment,
-  flattenSteps,
+  type ExperimentStep,
   floodCounts,
   type Measure,
   measuresMax,
-  startsMeasures
+  startsMeasures,
+  withNestedSteps
 } from './experiment.js'
 import { electedRoles } from './leader-changes.js'
 import { isBounded, readRequiredText } from './value-parsers.js'
@@ -56,7 +56,7 @@ function readFloodCount(fields: ConfigReader): Counted {
 
 /** Reports the measures that have no start, or that name a step or a probe which the experiment lacks. */
 export function validateMeasures(fields: ConfigReader, { steps: groups, probes }: Experiment): void {
-  const steps = flattenSteps(groups)
+  const steps = withNestedSteps(groups)
   const names = new Set<string>()
   for (const [index, step] of steps.entries()) {
     if (step.measure === undefined) continue
@@ -80,17 +80,22 @@ export function validateMeasures(fields: ConfigReader, { steps: groups, probes }
   }
 }
 
-function validateFlood(fields: ConfigReader, step: ActionStep, id: string, earlierSteps: readonly ActionStep[]): void {
+function validateFlood(
+  fields: ConfigReader,
+  step: ExperimentStep,
+  id: string,
+  earlierSteps: readonly ExperimentStep[]
+): void {
   if (!earlierSteps.some(other => other.verb === 'fault' && other.fault.action === 'flood' && other.fault.id === id))
     fields.fault(`${step.path}.count.flood`, 'must be the `id` of an earlier flood')
   if (step.measure?.since !== undefined)
     fields.fault(`${step.path}.since`, "does not apply, because a flood's requests are counted from its start")
 }
 
-function validateStart(fields: ConfigReader, step: ActionStep, stepsSoFar: readonly ActionStep[]): void {
+function validateStart(fields: ConfigReader, step: ExperimentStep, stepsSoFar: readonly ExperimentStep[]): void {
   const since = step.measure?.since
   if (since === undefined) {
-    if (step.verb !== 'count' && !stepsSoFar.some(startsMeasures))
+    if (step.verb !== 'count' && !('steps' in step) && !stepsSoFar.some(startsMeasures))
       fields.fault(`${step.path}.measure`, 'follows no fault: give an earlier step a `name`, and add `since: NAME`')
   } else if (step.verb === 'count' && step.counted.type === 'objects')
     fields.fault(`${step.path}.since`, 'does not apply, because objects are counted as they are at this step')

@@ -1,15 +1,23 @@
-// Takes the measures of one run. A measure begins at the last fault, or at the start of the step that it names.
+// Takes the measures of one run. A measure begins at the last fault, or at the start of the step that it names. That of
+// a group begins with the group.
 //
 // Every measure has a result, also if its step has failed or has not run. A value that is not exact is left out.
 
 import { formatDuration } from '../../../runtime/std/index.js'
 import { type RunClock, toExactClusterMs } from '../probe/index.js'
 import type { ExperimentApiClient } from './api-client.js'
-import { awaitResult, type ExperimentHost, ExperimentRunError, type Task } from './cluster-interface.js'
+import { awaitResult, type ExperimentHost, ExperimentRunError, runUntil, type Task } from './cluster-interface.js'
 import type { ConditionObserver } from './condition-observer.js'
 import { ConditionTracker } from './condition-tracker.js'
 import { type ConditionResult, countPassing } from './expected-condition.js'
-import { type ActionStep, type Counted, startsMeasures, unitOfMeasure } from './experiment.js'
+import {
+  type ActionStep,
+  type Counted,
+  type ExperimentStep,
+  type GroupStep,
+  startsMeasures,
+  unitOfMeasure
+} from './experiment.js'
 import { followLeader } from './leader-changes.js'
 import { type ExperimentProber, failedCallsMax } from './prober.js'
 import { WriteCounter } from './write-counter.js'
@@ -30,6 +38,9 @@ type Taken = { readonly count: number } | { readonly startMs: number; readonly e
 const trackerLagMs = 1_000
 const changesMax = 1_000_000
 
+const notBegun = ({ path }: ExperimentStep): ExperimentRunError =>
+  new ExperimentRunError('the step at which it begins has not run yet', `${path}.measure`)
+
 export class Measurer {
   /** Why the value of a step's measure is not known. */
   readonly unknown = new Map<ActionStep, string>()
@@ -37,11 +48,11 @@ export class Measurer {
   readonly #host: ExperimentHost
   readonly #observer: ConditionObserver
   readonly #probers: readonly ExperimentProber[]
-  readonly #steps: readonly ActionStep[]
+  readonly #steps: readonly ExperimentStep[]
   readonly #trackers = new Map<ActionStep, ConditionTracker>()
   readonly #changeTimesMs = new Map<Counted, number[]>()
   readonly #writeCounters = new Map<Counted, WriteCounter>()
-  readonly #taken = new Map<ActionStep, Taken>()
+  readonly #taken = new Map<ExperimentStep, Taken>()
   readonly #stepStartsMs = new Map<string, number>()
   #lastFaultMs: number | undefined
   #lastRestoreMs: number | undefined
@@ -51,7 +62,7 @@ export class Measurer {
     client: ExperimentApiClient,
     observer: ConditionObserver,
     probers: readonly ExperimentProber[],
-    steps: readonly ActionStep[]
+    steps: readonly ExperimentStep[]
   ) {
     this.#host = host
     this.#client = client
@@ -97,8 +108,7 @@ export class Measurer {
     const since = step.measure?.since
     const startMs = since === undefined ? this.#lastFaultMs : this.#stepStartsMs.get(since)
     if (step.verb === 'count') return yield* this.#count(step, startMs ?? Number.NEGATIVE_INFINITY)
-    if (step.measure !== undefined && startMs === undefined)
-      throw new ExperimentRunError('the step at which it begins has not run yet', `${step.path}.measure`)
+    if (step.measure !== undefined && startMs === undefined) throw notBegun(step)
     const result = yield* execute(step)
     if (result.injectedAtMs !== undefined) this.#mark(step, result.injectedAtMs)
     if (step.measure === undefined || startMs === undefined) return result
@@ -114,7 +124,21 @@ export class Measurer {
     return { holds: true, text: `${result.text}\n${line}`.trim() }
   }
 
-  #mark(step: ActionStep, atMs: number): void {
+  /** Call this when a group starts. The returned function takes its measure, and returns a line for the report. */
+  startGroup(group: GroupStep): (hasPassed: boolean) => string {
+    const { measure } = group
+    this.#mark(group, this.#host.nowMs())
+    const startMs = this.#stepStartsMs.get(measure?.since ?? group.name)
+    if (startMs === undefined) throw notBegun(group)
+    return hasPassed => {
+      if (measure === undefined) return ''
+      const endMs = this.#host.nowMs()
+      this.#taken.set(group, hasPassed ? { startMs, endMs } : 'failed')
+      return hasPassed ? `${measure.name}: ${formatDuration(endMs - startMs)}` : ''
+    }
+  }
+
+  #mark(step: ExperimentStep, atMs: number): void {
     this.#stepStartsMs.set(step.name, atMs)
     if (startsMeasures(step)) this.#lastFaultMs = atMs
     if (step.verb === 'store' && step.operation.action === 'restore') this.#lastRestoreMs = atMs
@@ -178,14 +202,5 @@ export class Measurer {
       const tookMs = toExactClusterMs(clock, endMs - startedMs) - toExactClusterMs(clock, startMs - startedMs)
       return { ...head, outcome: 'measured', value: Math.round(tookMs * 100) / 100 }
     })
-  }
-}
-
-function* runUntil(task: Task<unknown>, isFinished: () => boolean): Task<boolean> {
-  try {
-    while (!isFinished() && task.next().done !== true) yield
-    return true
-  } finally {
-    task.return(undefined)
   }
 }

@@ -3,12 +3,16 @@
 import { faultKindOf } from '../../../faults/index.js'
 import { ExperimentRunError, type Task } from './cluster-interface.js'
 import type { ConditionResult } from './expected-condition.js'
-import { type ActionStep, type Experiment, ExperimentError, type ExperimentStep, flattenSteps } from './experiment.js'
+import {
+  type ActionStep,
+  type Experiment,
+  ExperimentError,
+  type ExperimentStep,
+  flattenSteps,
+  withNestedSteps
+} from './experiment.js'
 
 const listedStepsMax = 20
-
-const withNested = (steps: readonly ExperimentStep[]): ExperimentStep[] =>
-  steps.flatMap(step => ('steps' in step ? [step, ...withNested(step.steps)] : [step]))
 
 const nameOf = (step: ExperimentStep): string =>
   step.name ||
@@ -28,7 +32,7 @@ export function findStep(experiment: Experiment, reference: string): ExperimentS
   const { file, steps } = experiment
   const text = reference.trim()
   const named = (isSame: (name: string) => boolean): ExperimentStep[] =>
-    withNested(steps).filter(({ name }) => name !== '' && isSame(name))
+    withNestedSteps(steps).filter(({ name }) => name !== '' && isSame(name))
   const candidates = [
     named(name => name === text),
     named(name => name.toLowerCase() === text.toLowerCase()),

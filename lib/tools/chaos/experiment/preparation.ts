@@ -24,12 +24,14 @@ import {
   type Experiment,
   flattenSteps,
   type Manifest,
-  type ProbeWithBounds
+  type ProbeWithBounds,
+  withNestedSteps
 } from './experiment.js'
 import { findImitations } from './imitated-pods.js'
 import { install, isWebhookConfiguration } from './installer.js'
 import type { OwnControllers } from './own-controllers.js'
 import type { ExperimentProber } from './prober.js'
+import { findNodesOfPool } from './repeated-steps.js'
 import { findEndpointPods } from './selected-pods.js'
 import { describeUncheckedField, serverFieldsOf } from './server-fields.js'
 import type { SpellingCheck } from './spelling/spelling-check.js'
@@ -69,6 +71,7 @@ export function* prepare(experiment: Experiment, context: ExperimentContext, war
   // A controller's machine is a target only once the controller has started.
   const hasControllers = experiment.controllers.length > 0
   if (!hasControllers) yield* checkTargets(host, steps, false)
+  yield* checkPools(host, experiment)
   yield* context.controllers.checkNames()
   yield* checkProbeNodes(context.host, experiment)
   yield* client.discover()
@@ -130,6 +133,11 @@ export function longestStartMs(manifests: readonly Pick<Manifest, 'object'>[], d
   return Math.min(durationMsMax, Math.max(defaultMs, ...annotations.map(text => parseDuration(String(text)) ?? 0)))
 }
 
+function* checkPools(host: ExperimentHost, { steps }: Experiment): Task<void> {
+  for (const step of withNestedSteps(steps))
+    if (step.verb === 'each') yield* findNodesOfPool(host, step.pool, `${step.path}.each.pool`)
+}
+
 function* checkProbeNodes(host: ExperimentHost, { probes }: Experiment): Task<void> {
   for (const { call, path } of probes) {
     if (typeof call === 'string' || call.node === undefined) continue
@@ -163,10 +171,11 @@ function* checkTargets(host: ExperimentHost, steps: readonly ActionStep[], isPod
   let mayHaveNewMembers = false
   for (const step of steps) {
     mayHaveNewMembers ||= mayAddMembers(step)
-    if (step.verb === 'drain' && !nodes.includes(step.node))
+    if (step.forNode !== undefined) continue
+    if ('node' in step && !nodes.includes(step.node))
       throw new ExperimentRunError(
         `there is no node ${step.node}; there are ${firstNames(nodes, 5) || 'none'}`,
-        `${step.path}.drain`
+        `${step.path}.${step.verb}`
       )
     if (
       step.verb !== 'fault' ||
@@ -213,6 +222,7 @@ function* checkNames(
   const areResourcesKnown = !steps.some(mayDefineResources)
   const areComponentsKnown = !steps.some(mayAddMembers)
   for (const element of [...always, ...steps, ...eventually]) {
+    if ('forNode' in element) continue
     if ('condition' in element && ('parts' in element.condition.of ? areComponentsKnown : areResourcesKnown))
       yield* observer.check(element.condition)
     else if ('object' in element && areResourcesKnown) yield* client.resolveResource(element.object)

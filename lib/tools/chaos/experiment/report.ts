@@ -79,6 +79,12 @@ export interface ExperimentCheck {
   readonly clusterTookMs: number
   /** A description of what was observed, or of what the step did. */
   readonly detail: string
+  /** This is present for a step of an `each` that has run. They are in the order in which they ended. */
+  readonly repetitions?: readonly Repetition[]
+}
+
+export interface Repetition extends Pick<ExperimentCheck, 'result' | 'atMs' | 'tookMs' | 'detail'> {
+  readonly node: string
 }
 
 /** The times of a check that has not run, or that covers the whole run. */

@@ -13,14 +13,17 @@ import { ConditionObserver } from './condition-observer.js'
 import { DiagnosisRecorder } from './diagnosis-recorder.js'
 import type { ConditionResult } from './expected-condition.js'
 import {
+  type ActionStep,
   type Experiment,
   type ExperimentElement,
   ExperimentError,
   type ExperimentStep,
   flattenSteps,
   formatProblemAt,
+  type GroupStep,
   type Manifest,
-  withinMsDefault
+  withinMsDefault,
+  withNestedSteps
 } from './experiment.js'
 import { HealthCheck } from './health-check.js'
 import { Measurer } from './measurer.js'
@@ -31,7 +34,15 @@ import { withPodLimit } from './pod-limit.js'
 import { type ExperimentContext, prepare } from './preparation.js'
 import { resolvePrivateText } from './private-text.js'
 import { ExperimentProber, probeObject } from './prober.js'
-import { checkProbeBounds, type ExperimentCheck, type ExperimentReport, isFailedRecovery, untimed } from './report.js'
+import { repeatForNodes, withRepetition } from './repeated-steps.js'
+import {
+  checkProbeBounds,
+  type ExperimentCheck,
+  type ExperimentReport,
+  isFailedRecovery,
+  type Repetition,
+  untimed
+} from './report.js'
 import { claimObjects, deleteObjects } from './reuse-dashboard-cluster.js'
 import { type RunHistory, readRunHistory } from './run-history.js'
 import { type SeriesMark, SeriesRecorder } from './series/series-recorder.js'
@@ -79,6 +90,8 @@ function* requireSuccess(task: Task<ConditionResult>): Task<boolean> {
 export class ExperimentRun {
   /** This is set once `tick` has returned false. */
   report: ExperimentReport | undefined
+  /** A repeated step counts once for each node. */
+  startedStepCount = 0
   readonly #experiment: Experiment
   readonly #context: ExperimentContext
   readonly #checks: Map<ExperimentElement, ExperimentCheck>
@@ -118,7 +131,7 @@ export class ExperimentRun {
       workload
     }
     this.#recorder = experiment.diagnose ? new DiagnosisRecorder(this.#context) : undefined
-    this.#measurer = new Measurer(host, client, observer, probers, flattenSteps(experiment.steps))
+    this.#measurer = new Measurer(host, client, observer, probers, withNestedSteps(experiment.steps))
     this.#misses = new MissTracker(host, client, experiment)
     this.#series = new SeriesRecorder(this.#context, experiment.series)
     this.#experiment = experiment
@@ -285,16 +298,23 @@ export class ExperimentRun {
   #marks(): SeriesMark[] {
     if (this.#startedMs === undefined) return []
     const clockSteps = flattenSteps(this.#experiment.steps).flatMap(step => {
-      const { result, atMs, tookMs } = this.#checks.get(step) as ExperimentCheck
-      return step.verb === 'clock' && result === 'passed' ? { step, atMs, untilMs: atMs + tookMs } : []
+      const check = this.#checkOf(step)
+      if (step.verb !== 'clock' || check.result !== 'passed') return []
+      return (check.repetitions ?? [check]).map(({ atMs, tookMs }) => ({ step, atMs, untilMs: atMs + tookMs }))
     })
-    return [...this.#context.executor.periods(this.#startedMs), ...clockSteps].map(({ step, atMs, untilMs }) => ({
-      path: step.path,
-      name: step.name,
-      atMs: Math.round(atMs),
-      untilMs: Math.round(untilMs),
-      isFault: step.verb === 'fault'
-    }))
+    // A study matches the marks of its runs by their paths, so the repetitions of a step are numbered.
+    const counts = new Map<string, number>()
+    return [...this.#context.executor.periods(this.#startedMs), ...clockSteps].map(({ step, atMs, untilMs }) => {
+      const count = (counts.get(step.path) ?? 0) + 1
+      counts.set(step.path, count)
+      return {
+        path: count === 1 ? step.path : `${step.path}#${count}`,
+        name: step.name,
+        atMs: Math.round(atMs),
+        untilMs: Math.round(untilMs),
+        isFault: step.verb === 'fault'
+      }
+    })
   }
 
   /** A probe's bounds are skipped if it has no report. So is each bound that has no verdict. */
@@ -339,7 +359,7 @@ export class ExperimentRun {
     if (element === undefined || report === undefined) return { timeline }
     if (report.result !== 'unknown')
       this.#checks.set(element, {
-        ...(this.#checks.get(element) as ExperimentCheck),
+        ...this.#checkOf(element),
         result: report.result,
         atMs: this.elapsedMs,
         detail: report.summary
@@ -425,38 +445,68 @@ export class ExperimentRun {
     return always.length + eventually.length + probes.length + this.#health.count > 0 || workload !== undefined
   }
 
-  *#runSequentially(steps: readonly ExperimentStep[]): Task<boolean> {
-    for (const step of steps) if (!(yield* this.#runStep(step))) return false
+  /** `node` is the one for which an `each` runs the steps. */
+  *#runSequentially(steps: readonly ExperimentStep[], node?: string): Task<boolean> {
+    for (const step of steps) if (!(yield* this.#runStep(step, node))) return false
     return true
   }
 
-  *#runStep(step: ExperimentStep): Task<boolean> {
-    if ('steps' in step)
-      return yield* step.verb === 'steps'
-        ? this.#runSequentially(step.steps)
-        : runConcurrently(step.steps.map(child => this.#runStep(child)))
+  #runStep(step: ExperimentStep, node: string | undefined): Task<boolean> {
+    return 'steps' in step ? this.#runGroup(step, node) : this.#runAction(step, node)
+  }
+
+  /** A group is no check, so the report has its measure below its last step. */
+  *#runGroup(group: GroupStep, node: string | undefined): Task<boolean> {
+    const endMeasure = this.#measurer.startGroup(group)
+    const isComplete = yield* this.#runChildren(group, node)
+    const steps = flattenSteps(group.steps)
+    if (steps.every(({ isOmitted }) => isOmitted === true)) return isComplete
+    const line = endMeasure(steps.every(step => this.#checkOf(step).result === 'passed'))
+    const last = steps.at(-1) as ActionStep
+    const check = this.#checkOf(last)
+    if (line !== '') this.#checks.set(last, { ...check, detail: `${check.detail}\n${line}`.trim() })
+    return isComplete
+  }
+
+  #runChildren(group: GroupStep, node: string | undefined): Task<boolean> {
+    if (group.verb === 'each')
+      return repeatForNodes(this.#context.host, group, name => this.#runSequentially(group.steps, name))
+    if (group.verb === 'steps') return this.#runSequentially(group.steps, node)
+    return runConcurrently(group.steps.map(child => this.#runStep(child, node)))
+  }
+
+  *#runAction(written: ActionStep, node: string | undefined): Task<boolean> {
+    const step = node === undefined || written.isOmitted === true ? written : (written.forNode?.(node) ?? written)
     this.#activity = step.name
+    this.startedStepCount++
     const { executor } = this.#context
     const clusterElapsedMs = (): number => toClusterMs(this.#clock(), this.elapsedMs)
     const task = this.#measurer.run(step, executed => executor.execute(executed, clusterElapsedMs))
-    yield* this.#recordCheck(step, this.#hasOmittedStep ? withErrorAsResult(step, task) : task)
+    const outcome = yield* this.#time(this.#hasOmittedStep ? withErrorAsResult(step, task) : task)
+    const check = this.#checkOf(written)
+    this.#checks.set(
+      written,
+      node === undefined ? { ...check, ...outcome } : withRepetition(check, { node, ...outcome })
+    )
     this.#hasOmittedStep ||= step.isOmitted === true
-    return this.#checks.get(step)?.result === 'passed' || (step.verb === 'drain' && step.continues === true)
+    return outcome.result === 'passed' || (step.verb === 'drain' && step.continues === true)
   }
 
   /** Runs a check and records its result. It returns true even on failure, so that concurrent tasks continue. */
   *#recordCheck(element: ExperimentElement, task: Task<ConditionResult>): Task<boolean> {
-    const atMs = this.elapsedMs
-    const { holds, text: detail } = yield* task
-    const result = holds ? 'passed' : 'failed'
-    this.#checks.set(element, {
-      ...(this.#checks.get(element) as ExperimentCheck),
-      result,
-      atMs,
-      tookMs: this.elapsedMs - atMs,
-      detail
-    })
+    const outcome = yield* this.#time(task)
+    this.#checks.set(element, { ...this.#checkOf(element), ...outcome })
     return true
+  }
+
+  *#time(task: Task<ConditionResult>): Task<Omit<Repetition, 'node'>> {
+    const atMs = this.elapsedMs
+    const { holds, text } = yield* task
+    return { result: holds ? 'passed' : 'failed', atMs, tookMs: this.elapsedMs - atMs, detail: text }
+  }
+
+  #checkOf(element: ExperimentElement): ExperimentCheck {
+    return this.#checks.get(element) as ExperimentCheck
   }
 
   /**

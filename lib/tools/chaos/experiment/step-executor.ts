@@ -10,7 +10,6 @@ import {
   type Injected
 } from '../../../faults/index.js'
 import { assert, formatDuration, type Random, seededRandom, unreachable } from '../../../runtime/std/index.js'
-import { isOfWorkloads } from '../diagnosis/index.js'
 import { type ExperimentApiClient, selectAll } from './api-client.js'
 import { ClockSteps } from './clock-step.js'
 import {
@@ -23,6 +22,7 @@ import {
   type Task
 } from './cluster-interface.js'
 import type { ConditionObserver } from './condition-observer.js'
+import { Drain } from './drain-step.js'
 import type { ConditionResult } from './expected-condition.js'
 import type { ActionStep, TargetCommand } from './experiment.js'
 import { toConditionResult, writeObjects } from './object-writes.js'
@@ -58,8 +58,6 @@ export interface StepPeriod extends FaultPeriod {
   readonly hasFailed?: boolean
 }
 
-/** A drain that takes long retries as rarely as kubectl does. */
-const evictEveryMs = { first: 500, step: 100, max: 5_000 }
 const failoverWrites = 5
 /** Writes from before a fault may be reported for this long. */
 const faultStartMs = 1_000
@@ -258,6 +256,8 @@ export class StepExecutor {
         return yield* writeObjects(host, this.#client, step)
       case 'drain':
         return yield* this.#drain(step)
+      case 'uncordon':
+        return yield* this.#uncordon(step.node)
       case 'store':
         return yield* operateStore(host, step)
       case 'why':
@@ -364,21 +364,21 @@ export class StepExecutor {
     }
   }
 
-  *#drain({ node, withinMs, workloads }: Extract<ActionStep, { verb: 'drain' }>): Task<ConditionResult> {
-    const isOver = startDeadline(this.#host, withinMs)
+  *#drain(step: Extract<ActionStep, { verb: 'drain' }>): Task<ConditionResult> {
+    const { node } = step
+    const isOver = startDeadline(this.#host, step.withinMs)
     const before = yield* this.#client.list({ ...selectAll('nodes'), name: node })
     if (!before.ok) return toConditionResult(before)
     if (before.value.items.some(({ spec }) => spec?.unschedulable !== true)) this.#cordoned.add(node)
     const cordoned = yield* this.#client.cordon(node, true)
     if (!cordoned.ok) return toConditionResult(cordoned)
-    for (
-      let tries = 0;
-      ;
-      yield* sleep(this.#host, Math.min(evictEveryMs.first + evictEveryMs.step * tries++, evictEveryMs.max))
-    ) {
-      const reason = yield* this.#client.evictFrom(node, pod => isOfWorkloads(pod, workloads))
-      if (reason === undefined || isOver()) return { holds: reason === undefined, text: reason ?? '' }
-    }
+    return yield* new Drain(this.#host, this.#client, step).run(isOver)
+  }
+
+  *#uncordon(node: string): Task<ConditionResult> {
+    const response = yield* this.#client.cordon(node, false)
+    if (response.ok) this.#cordoned.delete(node)
+    return toConditionResult(response)
   }
 
   *#runCommand({
@@ -416,7 +416,7 @@ export class StepExecutor {
     const healings = faults.map(({ id }) => this.#host.inject({ action: 'heal', targets: [id] }))
     for (const healing of healings) yield* awaitResult(healing)
     for (const node of this.#cordoned) {
-      const { holds, text } = yield* this.#observer.pollUntil(() => this.#uncordon(node), true, uncordonTimeoutMs)
+      const { holds, text } = yield* this.#observer.pollUntil(() => this.#undoCordon(node), true, uncordonTimeoutMs)
       if (!holds) throw new ExperimentRunError(`${node} is still cordoned: ${text}`)
     }
     this.#cordoned.clear()
@@ -426,7 +426,8 @@ export class StepExecutor {
     return this.#endedFaults
   }
 
-  *#uncordon(node: string): Task<ConditionResult> {
+  /** A node that is gone needs no repair. */
+  *#undoCordon(node: string): Task<ConditionResult> {
     const response = yield* this.#client.cordon(node, false)
     return !response.ok && response.error.code === 404 ? passed() : toConditionResult(response)
   }

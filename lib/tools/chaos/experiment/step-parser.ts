@@ -14,6 +14,7 @@ import {
   toManifests,
   withoutServerFields
 } from '../../manifests/index.js'
+import { ExperimentRunError } from './cluster-interface.js'
 import {
   type ExperimentCondition,
   formatObjectSelection,
@@ -23,11 +24,14 @@ import {
   readSelection
 } from './expected-condition.js'
 import {
+  type ActionStep,
   type Counted,
   depthMax,
   type ExperimentStep,
+  type GroupStep,
   type Manifest,
   objectsMax,
+  placeholderNode,
   type StepAction,
   stepsMax,
   type TargetCommand,
@@ -59,13 +63,25 @@ const verbs = [
   'patch',
   'delete',
   'drain',
+  'uncordon',
   'store',
   'why',
   'run',
   'together',
+  'each',
   'steps'
 ] as const
 type Verb = (typeof verbs)[number]
+type ActionVerb = Exclude<Verb, GroupStep['verb']>
+
+/** Where a step is in the file. */
+interface Nesting {
+  readonly depth: number
+  readonly isRepeated: boolean
+}
+
+const outermost: Nesting = { depth: 1, isRepeated: false }
+const placeholderPattern = /\$node\b/g
 
 export class StepReader {
   readonly #load: FileLoader
@@ -73,6 +89,8 @@ export class StepReader {
   readonly #sections: readonly string[]
   readonly #kubernetesVersion: string | undefined
   readonly #limit = new ObjectLimit(objectsMax, `an experiment can apply at most ${objectsMax} objects`)
+  /** A repeated step is read again for each node, and must not load its files during the run. */
+  readonly #files = new Map<string, ReturnType<FileLoader>>()
   #stepCount = 0
   #hasTooManyObjects = false
 
@@ -82,41 +100,65 @@ export class StepReader {
     this.#load = load
   }
 
-  steps(fields: ConfigReader, key: string, depth = 1): ExperimentStep[] {
+  steps(fields: ConfigReader, key: string, nesting = outermost): ExperimentStep[] {
     const errorsBefore = fields.faults.length
     const list = readMapList(fields, key, stepsMax)
     if (list.length === 0 && fields.faults.length === errorsBefore) fields.fault(key, 'needs at least one step')
-    if (depth > depthMax) fields.fault(key, `steps can be nested at most ${depthMax} deep`)
-    return depth > depthMax ? [] : list.flatMap(step => this.#readStep(step, depth) ?? [])
+    if (nesting.depth > depthMax) fields.fault(key, `steps can be nested at most ${depthMax} deep`)
+    return nesting.depth > depthMax ? [] : list.flatMap(step => this.#readStep(step, nesting) ?? [])
   }
 
-  #readStep(fields: ConfigReader, depth: number): ExperimentStep | undefined {
+  #readStep(fields: ConfigReader, nesting: Nesting): ExperimentStep | undefined {
     if (++this.#stepCount === stepsMax + 1) fields.fault('', `an experiment can have at most ${stepsMax} steps`)
     if (this.#stepCount > stepsMax) return undefined
     const [verb, other] = verbs.filter(name => fields.names.includes(name) && fields.has(name))
-    if (verb === undefined || other !== undefined) {
+    if (verb === undefined || (other !== undefined && verb !== 'each')) {
       const found = fields.names.length === 0 ? 'is empty' : `has ${fields.names.join(', ')}`
       fields.fault('', `${found}; a step needs exactly one of ${verbs.join(', ')}`)
       return undefined
     }
-    const element = { path: fields.path, name: fields.text('name') }
-    const parsed =
-      verb === 'together' || verb === 'steps'
-        ? { verb, steps: this.steps(fields, verb, depth + 1) }
-        : this.#readAction(fields, verb)
-    const measure = verb === 'together' || verb === 'steps' ? undefined : readMeasure(fields, verb === 'count')
-    fields.endWithChoices()
-    return (
-      parsed && {
-        ...element,
-        ...parsed,
-        ...(measure && { measure }),
-        name: element.name || ('steps' in parsed ? '' : formatAction(parsed))
-      }
-    )
+    if (nesting.isRepeated && fields.names.includes('measure'))
+      fields.fault('measure', 'would have a value for each node: measure the whole `each`, or a later step')
+    if (verb === 'together' || verb === 'each' || verb === 'steps') return this.#readGroup(fields, verb, nesting)
+    return nesting.isRepeated ? this.#readRepeatedStep(fields, verb) : this.#readSingleStep(fields, verb)
   }
 
-  #readAction(fields: ConfigReader, verb: Exclude<Verb, 'together' | 'steps'>): StepAction | undefined {
+  #readGroup(fields: ConfigReader, verb: GroupStep['verb'], { depth, isRepeated }: Nesting): GroupStep {
+    if (verb === 'each' && isRepeated) fields.fault(verb, 'cannot be inside another `each`')
+    const name = fields.text('name')
+    const kind = verb === 'each' ? { verb, ...readRepetition(fields.map(verb)) } : { verb }
+    const inner = { depth: depth + 1, isRepeated: isRepeated || verb === 'each' }
+    const steps = this.steps(fields, verb === 'together' ? verb : 'steps', inner)
+    const measure = readMeasure(fields, false)
+    fields.endWithChoices()
+    return { path: fields.path, name, ...kind, steps, ...(measure && { measure }) }
+  }
+
+  #readSingleStep(fields: ConfigReader, verb: ActionVerb): ActionStep | undefined {
+    const name = fields.text('name')
+    const action = this.#readAction(fields, verb)
+    const measure = readMeasure(fields, verb === 'count')
+    fields.endWithChoices()
+    return action && { path: fields.path, name: name || formatAction(action), ...action, ...(measure && { measure }) }
+  }
+
+  #readRepeatedStep(fields: ConfigReader, verb: ActionVerb): ActionStep | undefined {
+    const text = JSON.stringify(Object.fromEntries(fields.names.map(name => [name, fields.raw(name) ?? null])))
+    const fieldsFor = (node: string, errors: string[]): ConfigReader =>
+      new ConfigReader(JSON.parse(text.replace(placeholderPattern, node)), fields.path, errors)
+    const step = this.#readSingleStep(fieldsFor(placeholderNode, fields.faults), verb)
+    if (step === undefined || text.match(placeholderPattern) === null) return step
+    const forNode = (node: string): ActionStep => {
+      const errors: string[] = []
+      const reader = new StepReader(file => this.#files.get(file) ?? '', this.#sections, this.#kubernetesVersion)
+      const nodeStep = reader.#readSingleStep(fieldsFor(node, errors), verb)
+      if (nodeStep !== undefined && errors.length === 0) return nodeStep
+      throw new ExperimentRunError(`it is invalid for the node ${node}: ${errors.join('; ')}`, fields.path)
+    }
+    return { ...step, forNode }
+  }
+
+  #readAction(fields: ConfigReader, verb: ActionVerb): StepAction | undefined {
     const within = (): number => readDuration(fields, 'within') ?? withinMsDefault
     const retriedFor = (): number => readDuration(fields, 'within') ?? 0
     switch (verb) {
@@ -151,11 +193,13 @@ export class StepReader {
       case 'drain':
         return {
           verb,
-          node: readNonEmptyText(fields, verb).replace(/^nodes?\//, ''),
+          node: readNodeName(fields, verb),
           withinMs: within(),
           continues: fields.flag('continueOnFailure', false),
           workloads: readWorkloadNames(fields, 'workloads')
         }
+      case 'uncordon':
+        return { verb, node: readNodeName(fields, verb) }
       case 'store': {
         const operation = readStoreOperation(fields)
         const withinMs = within()
@@ -204,8 +248,16 @@ export class StepReader {
   #loadObjects(file: string): readonly ParsedManifest[] {
     const limit = this.#limit.remainder()
     const loaded = this.#load(file, { limit, kubernetesVersion: this.#kubernetesVersion })
+    this.#files.set(file, loaded)
     return requireObjects(typeof loaded === 'string' ? parseManifests(loaded, file, limit) : loaded, file)
   }
+}
+
+function readRepetition(fields: ConfigReader): { readonly pool: string; readonly atOnce: number } {
+  const pool = readRequiredText(fields, 'pool', 'the name of a pool')
+  const atOnce = fields.whole('atOnce', 1, { min: 1 })
+  fields.endWithChoices()
+  return { pool, atOnce }
 }
 
 /** What a step can wait for besides time and conditions, and the field of the experiment that it needs. */
@@ -323,6 +375,9 @@ function readNonEmptyText(fields: ConfigReader, key: string): string {
   return fields.text(key)
 }
 
+const readNodeName = (fields: ConfigReader, key: string): string =>
+  readNonEmptyText(fields, key).replace(/^nodes?\//, '')
+
 function formatCounted(counted: Counted): string {
   if (counted.type === 'writes') return `the writes of ${formatObjectSelection(counted.selection)}`
   if (counted.type === 'flood') return `the requests of ${counted.id}: ${counted.of}`
@@ -366,7 +421,8 @@ function formatAction(action: StepAction): string {
     case 'delete':
       return `${action.verb} ${formatObjectSelection(action.object)}`
     case 'drain':
-      return `drain ${action.node}`
+    case 'uncordon':
+      return `${action.verb} ${action.node}`
     case 'store':
       return formatStoreOperation(action.operation)
     case 'why':

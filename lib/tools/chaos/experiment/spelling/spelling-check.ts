@@ -8,11 +8,12 @@ import { formatSuggestions } from '../../../../faults/index.js'
 import type { Resource } from '../../../../kubernetes/client/index.js'
 import { names } from '../../../../kubernetes/names/index.js'
 import { isMap } from '../../../../kubernetes/object/index.js'
+import { matchesGlob } from '../../../../runtime/std/index.js'
 import type { TracedObject } from '../../../../runtime/trace/index.js'
 import type { ExperimentApiClient } from '../api-client.js'
 import { awaitResult, type ExperimentHost, ExperimentRunError, type Task } from '../cluster-interface.js'
 import type { ComponentSelection, ConditionItem, ItemTest, ObjectSelection } from '../expected-condition.js'
-import { type Experiment, type ExperimentElement, flattenSteps, manifestsOf } from '../experiment.js'
+import { type Experiment, type ExperimentElement, flattenSteps, manifestsOf, placeholderNode } from '../experiment.js'
 import { readStoredObjects } from '../stored-objects.js'
 import { componentSchema, findKindSchema } from './kind-schemas.js'
 import type { OpenWord } from './open-word.js'
@@ -70,8 +71,7 @@ export class SpellingCheck {
       if (words === undefined) continue
       this.#subjects.delete(subject)
       if (subject.allowsUnseen === true) continue
-      for (const word of words.filter(({ word, knownWords }) => !knownWords?.includes(word)))
-        this.#unconfirmed.add(word)
+      for (const word of words.filter(word => !isKnown(word))) this.#unconfirmed.add(word)
     }
     if (this.#subjects.size < countBefore) this.#observeFile()
   }
@@ -159,12 +159,19 @@ export class SpellingCheck {
     for (const unconfirmed of this.#unconfirmed) {
       if (unconfirmed.holder !== holder) continue
       const words = unconfirmed.wordsIn(object)
-      if (words.includes(unconfirmed.word)) this.#unconfirmed.delete(unconfirmed)
+      if (words.some(word => confirms(word, unconfirmed))) this.#unconfirmed.delete(unconfirmed)
       if (unconfirmed.others.size >= othersMax) continue
       for (const word of words.filter(other => suggestedPattern.test(other))) unconfirmed.others.add(word)
     }
   }
 }
+
+const isKnown = ({ word, knownWords = [], element }: UnconfirmedWord): boolean =>
+  knownWords.includes(word) || ('forNode' in element && word === placeholderNode)
+
+/** In a repeated step, any text can take the place of the node's name. */
+const confirms = (seen: string, { word, element }: UnconfirmedWord): boolean =>
+  seen === word || ('forNode' in element && matchesGlob(word.replaceAll(placeholderNode, '*'), seen))
 
 const toUnconfirmed = (
   word: OpenWord,

@@ -194,6 +194,6 @@ t.test(
 t.test('a response that was cut off is a failed request', async t => {
   for (const value of [undefined, '{"items":[']) {
     const client = new ExperimentApiClient({ request: () => ({ done: true, value: { ok: true, value } }) })
-    t.match(client.evictFrom('worker-1').next().value, /the API does not respond/)
+    t.hasStrict(client.listPodsOn('worker-1').next().value.error, { code: 0, message: 'the response was cut off' })
   }
 })

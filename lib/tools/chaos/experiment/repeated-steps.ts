@@ -1,0 +1,71 @@
+// Runs the step `each`, and sums up the results of the steps that it repeats. Such a step is one check in the report,
+// however many nodes its pool has.
+
+import { firstNames, formatCount } from '../../../runtime/std/index.js'
+import {
+  awaitResult,
+  type ExperimentHost,
+  ExperimentRunError,
+  runConcurrently,
+  type Task
+} from './cluster-interface.js'
+import { type EachStep, flattenSteps, repetitionsMax } from './experiment.js'
+import type { ExperimentCheck, Repetition } from './report.js'
+
+const shownRepetitionsMax = 5
+const shownPoolsMax = 5
+
+/** Throws an `ExperimentRunError` if the pool has no node. `path` is the field that names the pool. */
+export function* findNodesOfPool(host: ExperimentHost, pool: string, path: string): Task<string[]> {
+  const { machines } = yield* awaitResult(host.topology({ pods: false }))
+  const nodes = machines.filter(({ isNode }) => isNode && pool === 'worker').map(({ name }) => name)
+  if (nodes.length > 0) return nodes
+  const pools = machines.some(({ isNode }) => isNode) ? ['worker'] : []
+  throw new ExperimentRunError(
+    `no node is in the pool ${pool}; the pools with nodes are: ${firstNames(pools, shownPoolsMax) || 'none'}`,
+    path
+  )
+}
+
+/** The next node starts as soon as one has finished. If one fails, the others are cancelled. */
+export function* repeatForNodes(
+  host: ExperimentHost,
+  { pool, atOnce, steps, path }: EachStep,
+  runFor: (node: string) => Task<boolean>
+): Task<boolean> {
+  const nodes = yield* findNodesOfPool(host, pool, `${path}.each.pool`)
+  const count = nodes.length * flattenSteps(steps).length
+  if (count > repetitionsMax)
+    throw new ExperimentRunError(
+      `it would run ${count} steps, and the limit is ${repetitionsMax}: use fewer steps or a smaller pool`,
+      path
+    )
+  const waiting = nodes.values()
+  function* takeNodes(): Task<boolean> {
+    for (const node of waiting) if (!(yield* runFor(node))) return false
+    return true
+  }
+  return yield* runConcurrently(nodes.slice(0, atOnce).map(takeNodes))
+}
+
+/** Returns the check with one more repetition, which must have ended last. */
+export function withRepetition(check: ExperimentCheck, latest: Repetition): ExperimentCheck {
+  const repetitions = [...(check.repetitions ?? []), latest]
+  const failed = repetitions.filter(({ result }) => result === 'failed')
+  const told = failed.length > 0 ? failed : repetitions.filter(({ detail }) => detail !== '')
+  const nodes = formatCount(repetitions.length, 'node')
+  const lines = [
+    failed.length > 0 ? `it failed for ${failed.length} of ${nodes}` : `it ran for ${nodes}`,
+    ...told.slice(0, shownRepetitionsMax).map(({ node, detail }) => `${node}: ${detail}`),
+    ...(told.length > shownRepetitionsMax ? [`and ${told.length - shownRepetitionsMax} more`] : [])
+  ]
+  const atMs = check.repetitions === undefined ? latest.atMs : Math.min(check.atMs, latest.atMs)
+  return {
+    ...check,
+    result: failed.length > 0 ? 'failed' : 'passed',
+    atMs,
+    tookMs: latest.atMs + latest.tookMs - atMs,
+    detail: lines.join('\n'),
+    repetitions
+  }
+}
