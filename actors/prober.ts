@@ -43,7 +43,8 @@ import type { KubeletProtocol } from './kubelet.js'
 
 interface ServiceCall {
   readonly probe: Probe
-  readonly node: string
+  /** The address prefix of the calling node and its pods. */
+  readonly podPrefix: string
   /** It lets the simulator tell where the call went. */
   readonly tag?: number
 }
@@ -51,8 +52,8 @@ interface ServiceCall {
 type Reply = DeferredReply<ProbeCallResult>
 
 export interface ProberProtocol {
-  /** Returns whether the prober is ready. With real pods, it first attaches a client to the node. */
-  prepare(client: { readonly node?: string }): boolean
+  /** Returns whether the prober is ready. With real pods, it first attaches a client to the node of this prefix. */
+  prepare(client: { readonly podPrefix?: string }): boolean
   callService(call: ServiceCall): ProbeCallResult
   /** `withoutKubelet` names the nodes whose kubelet is down or paused. */
   runCommand(call: { readonly probe: Probe; readonly withoutKubelet: readonly string[] }): ProbeCallResult
@@ -63,8 +64,6 @@ export interface ProberArgs {
   readonly nameServer: string
   readonly runtime: 'stand-in' | 'runc' | 'simulated'
   readonly ingressAddress: string | undefined
-  /** The address prefix of each node. */
-  readonly podPrefixes: Readonly<Record<string, string>>
 }
 
 interface ProberState {
@@ -79,8 +78,7 @@ const attachTimeoutMs = 20_000
 const listTimeoutMs = 5_000
 const listPollMs = 5
 
-const clientAddressOn = ({ podPrefixes }: ProberArgs, node: string): string =>
-  addressIn(podPrefixes[node] ?? '', probeClientByte)
+const clientAddressIn = (podPrefix: string): string => addressIn(podPrefix, probeClientByte)
 
 export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
   name: 'prober',
@@ -106,10 +104,10 @@ export const prober: Actor<ProberProtocol, ProberArgs, ProberState> = {
     return { args, ...informers }
   },
   on: {
-    *prepare(ctx, state, { node }) {
-      if (state.args.runtime === 'runc' && node !== undefined) {
+    *prepare(ctx, state, { podPrefix }) {
+      if (state.args.runtime === 'runc' && podPrefix !== undefined) {
         const attached = yield* ask(ctx.port(clientSocketsPort), attachTimeoutMs, 'attach', {
-          address: clientAddressOn(state.args, node)
+          address: clientAddressIn(podPrefix)
         })
         if (!attached.ok) return reject('no client', attached.error.detail)
       }
@@ -149,7 +147,7 @@ function startCall(
   ctx: Context<ProberProtocol>,
   reply: Reply,
   state: ProberState,
-  { probe, node, tag }: ServiceCall,
+  { probe, podPrefix, tag }: ServiceCall,
   pod?: Pod
 ): Reply {
   const { args, services, slices, pods, policies } = state
@@ -164,7 +162,7 @@ function startCall(
   // exist.
   const port = view.service === undefined ? (probe.port ?? servicePort) : servicePort
   if (typeof port === 'string') return fail(port)
-  const nodeAddress = nodeAddressIn(args.podPrefixes[node] ?? '')
+  const nodeAddress = nodeAddressIn(podPrefix)
   const entry =
     probe.via && findEntry(probe.via, view.service, port, { ingress: args.ingressAddress, node: nodeAddress })
   if (typeof entry === 'string') return fail(entry)
@@ -175,7 +173,7 @@ function startCall(
   const isOutside = entry !== undefined
   const hasOwnNamespace = hasRealPods && !isOutside && pod?.spec.hostNetwork !== true
   const sockets: ClientSockets = hasOwnNamespace ? ctx.port(clientSocketsPort) : ctx.port(socketsPort)
-  const address = isOutside ? undefined : (pod?.status?.podIP ?? clientAddressOn(args, node))
+  const address = isOutside ? undefined : (pod?.status?.podIP ?? clientAddressIn(podPrefix))
   let step: 'lookup' | 'connection' = 'lookup'
   const onResolved = (): void => {
     step = 'connection'

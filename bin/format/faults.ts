@@ -53,6 +53,7 @@ function targetLines({
       'real nodes',
       real.length === 0 ? [] : [...truncateList(real), 'only for `partition` and `cut` (from the API), and `api`']
     ],
+    ['pools', [...new Set(machines.flatMap(({ pool }) => (pool === undefined ? [] : [`pool/${pool}`])))]],
     ['zones', [...new Set(machines.flatMap(({ zone }) => (zone === undefined ? [] : [`zone/${zone}`])))]],
     ['roles', rolesOf(topLevel).flatMap(role => roleTargets(topLevel.filter(component => component.role === role)))],
     ['controllers', rolesOf(targetable.filter(({ manager }) => manager !== undefined)).sort()],

@@ -57,8 +57,8 @@ export function faultOptionsOf(kind: FaultKind): Readonly<Record<string, FaultOp
 
 const podsHelp = 'pod/web-0, pod/NAMESPACE/web-0, or by label: pod/app=web'
 const machinesHelp =
-  'a machine, a role such as store:leader (its machine is hit), a glob, zone/a, or a comma-separated list'
-const componentsHelp = 'a machine, a thread, an actor, a role (scheduler, store:leader), a glob or zone/a'
+  'a machine, a role such as store:leader (its machine is hit), a glob, zone/a, pool/gpu, or a comma-separated list'
+const componentsHelp = 'a machine, a thread, an actor, a role (scheduler, store:leader), a glob, zone/a or pool/gpu'
 const parametersByTargetType: Readonly<Record<TargetType, readonly (readonly [name: string, help: string])[]>> = {
   part: [['target', componentsHelp]],
   component: [
@@ -71,7 +71,7 @@ const parametersByTargetType: Readonly<Record<TargetType, readonly (readonly [na
   'part or pod': [['target', `${componentsHelp}; ${podsHelp}`]],
   machine: [['machine', machinesHelp]],
   'pod or machine': [['target', `${machinesHelp}; ${podsHelp}`]],
-  node: [['node', 'a node, a glob, zone/a, or a comma-separated list']],
+  node: [['node', 'a node, a glob, zone/a, pool/gpu, or a comma-separated list']],
   link: [
     ['target', `${machinesHelp}; ${podsHelp}`],
     ['other', 'the other end of the link; default: all others']

@@ -36,7 +36,7 @@ import { type Account, kubeconfigFor } from './user-kubeconfigs.js'
 import { type SettledOptions, waitUntilSettled } from './wait-until-settled.js'
 
 /** The defaults match `kabuki up`, except that the cluster has one store member and one node. */
-export interface StartOptions extends Partial<Omit<ClusterConfig, 'images' | 'kubernetesVersion'>> {
+export interface StartOptions extends Partial<Omit<ClusterConfig, 'exportedNodes' | 'images' | 'kubernetesVersion'>> {
   /**
    * For example `'1.36'` or `'latest'`. Default: KABUKI_KUBERNETES_VERSION, then the version stored in `dataDir`, then
    * 1.34.

@@ -4,7 +4,7 @@
 // It uses draft 7, which the YAML and JSON language servers support.
 
 import { camelCase, catalogue, faultOptionsOf, targetParametersOf } from '../../lib/faults/index.js'
-import { controllersMax } from '../../lib/kubernetes/topology/index.js'
+import { bootTimeMsMax, controllersMax, nodesMax } from '../../lib/kubernetes/topology/index.js'
 import { clusterOptions, durationRangesMs } from '../../lib/tools/chaos/experiment/cluster-options.js'
 import {
   assertionsMax,
@@ -212,7 +212,24 @@ const workloadFields = {
   env: { anyOf: [stringMap, list({ type: 'object' })] }
 }
 
+const amount = { type: ['string', 'number'] }
+const amounts = { type: 'object', additionalProperties: amount }
+const pool = object({
+  nodes: integer(0, nodesMax.simulated),
+  cpu: amount,
+  memory: amount,
+  pods: amount,
+  capacity: described('Other resources, such as nvidia.com/gpu.', amounts),
+  allocatable: described('A share such as 90%, or amounts.', { anyOf: [{ type: 'string' }, amounts] }),
+  labels: { type: 'object', additionalProperties: { type: ['string', 'number', 'boolean', 'null'] } },
+  taints: described('Such as gpu=true:NoSchedule.', list({ type: ['string', 'object'] })),
+  zones: list({ type: 'string' }),
+  bootTime: described('How long a node that a step adds takes to boot.', ref('duration')),
+  bootTimeMs: integer(0, bootTimeMsMax)
+})
+
 function clusterOptionSchema({ type }) {
+  if (type === 'pools') return { type: 'object', additionalProperties: pool, minProperties: 1 }
   if (type.isFractional) return { type: 'number', minimum: type.min, maximum: type.max }
   if (typeof type === 'object') return 'min' in type ? integer(type.min, type.max) : { enum: type }
   const types = {

@@ -6,7 +6,7 @@ import { defaultClusterConfig } from '../../../lib/kubernetes/topology/index.js'
 import { ClusterProcess, type StartOptions, startClusterIn } from '../../../lib/testing/index.js'
 import type { TargetCluster } from '../../../lib/tools/chaos/runner/index.js'
 import { writeError } from '../../output.js'
-import { readStartOptions } from '../up/start-cluster-options.js'
+import { findOverridingFlag, readStartOptions } from '../up/start-cluster-options.js'
 
 export interface TargetOptions {
   readonly seed: number
@@ -51,7 +51,8 @@ export async function findOrStartTarget(
 export function withDefaults(config: StartOptions): StartOptions {
   const { timing, nodes, stores, historyMs } = defaultClusterConfig
   const store = config.etcd === undefined && { stores }
-  return { timing, nodes, historyMs, ...store, pagePort: dashboardPortFirst, ...config }
+  const hasPools = config.pools !== undefined || findOverridingFlag('pool', config.flags ?? []) !== undefined
+  return { timing, ...(!hasPools && { nodes }), historyMs, ...store, pagePort: dashboardPortFirst, ...config }
 }
 
 export async function startTarget(config: StartOptions, { seed, signal, keep }: TargetOptions): Promise<TargetCluster> {

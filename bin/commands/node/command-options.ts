@@ -3,6 +3,7 @@
 import { type Command, InvalidArgumentError } from 'commander'
 import type { MachineRoutes, NodeChanged, NodeOptions } from '../../../lib/hosts/threads/index.js'
 import { isKabukiNodeName } from '../../../lib/kubernetes/names/index.js'
+import { type PoolState, parseTaint } from '../../../lib/kubernetes/topology/index.js'
 import { dataDirOption, durationOption, durationParser, outputOption, timerMsMax } from '../../arguments.js'
 import type { CommandOptions } from '../control-client.js'
 import type { DrainOptions } from './drain.js'
@@ -19,21 +20,26 @@ export function define(node: Command): void {
   node
     .command('add')
     .description('start another node and wait until it is ready; it survives cluster restarts')
-    .argument('[name]', 'worker-N, or m2-worker-N on member 2; default: the number after the highest in use')
+    .argument('[name]', 'default: the pool’s name and the number after the highest in use')
+    .option('--pool <name>', 'the pool whose nodes it is like; default: worker')
     .option('--label <key=value>', 'add a label; repeatable or comma-separated', parseLabels)
     .option(
       '--taint <key=value:effect>',
       'add a taint, in the syntax of `kubectl taint`; repeatable or comma-separated',
       parseTaints
     )
-    .option('--zone <name>', 'the node’s zone; default: the next zone from `up --zones`')
+    .option('--zone <name>', 'the node’s zone; default: the one with the fewest nodes of its pool')
     .option('--cpu <amount>', 'the CPU capacity that the node reports; default: 8')
     .option('--memory <amount>', 'the memory capacity that the node reports; default: 16Gi')
     .option('--pods <n>', 'maximum number of pods on the node; default: 110')
     .addOption(dataDirOption())
     .addOption(outputOption())
-    .action((name, { label, taint, zone, cpu, memory, pods, ...options }) =>
-      requestChange('addNode', { name, labels: label, taints: taint, zone, capacity: { cpu, memory, pods } }, options)
+    .action((name, { pool, label, taint, zone, cpu, memory, pods, ...options }) =>
+      requestChange(
+        'addNode',
+        { name, pool, labels: label, taints: taint, zone, capacity: { cpu, memory, pods } },
+        options
+      )
     )
   node
     .command('join-command')
@@ -85,13 +91,20 @@ async function printRoutes(machine: string | undefined, options: CommandOptions)
 }
 
 async function remove(name: string, options: DrainOptions, command: Command): Promise<void> {
-  if (!isKabukiNodeName(name)) return (await import('./drain.js')).drain(name, options)
+  if (!(await isBuiltInNode(name, options))) return (await import('./drain.js')).drain(name, options)
   const unused = ['timeout', 'force'].find(option => command.getOptionValueSource(option) === 'cli')
   if (unused !== undefined)
     throw new Error(
       `--${unused} only applies to real nodes: a kabuki node is removed at once, so run \`kubectl drain\` first to drain it`
     )
   return requestChange('removeNode', { name }, options)
+}
+
+async function isBuiltInNode(name: string, options: CommandOptions): Promise<boolean> {
+  if (isKabukiNodeName(name)) return true
+  const { callCluster } = await import('../control-client.js')
+  const pools = await callCluster<PoolState[]>(options, 'pools', {})
+  return pools.some(({ nodes }) => nodes.some(node => node.name === name))
 }
 
 async function requestChange(method: string, params: object, options: CommandOptions): Promise<void> {
@@ -114,10 +127,9 @@ function parseLabels(text: string, previous: Labels = {}): Labels {
 
 function parseTaints(text: string, previous: Taints = []): Taints {
   const parsed = text.split(',').map(item => {
-    const [, key, value, effect] = /^([^=:]+)(?:=([^=:]*))?:([^=:]+)$/.exec(item) ?? []
-    if (key === undefined || effect === undefined)
-      throw new InvalidArgumentError('key[=value]:effect, such as gpu=true:NoSchedule')
-    return { key, ...(value && { value }), effect }
+    const taint = parseTaint(item)
+    if (taint === undefined) throw new InvalidArgumentError('key[=value]:effect, such as gpu=true:NoSchedule')
+    return taint
   })
   return [...previous, ...parsed]
 }

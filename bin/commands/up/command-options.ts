@@ -38,6 +38,7 @@ import {
   type SettingFlag
 } from '../../settings/shared-apiserver-flags.js'
 import { etcdServers } from './etcd-options.js'
+import { parsePoolFlag } from './parse-pool-flag.js'
 
 const port = integerParser(1, 65535)
 const collectValues = (text: string, before: readonly string[] = []): readonly string[] => [...before, text]
@@ -77,6 +78,14 @@ export function addOptions(up: Command): void {
 
 function addClusterOptions(up: Command): void {
   up.option('--nodes <n>', 'number of worker nodes', integerParser(0, 5000), 3)
+    .addOption(
+      new Option(
+        '--pool <name=n,…>',
+        'a pool of nodes instead of --nodes, such as gpu=2,cpu=32,zone=a,zone=b; repeatable'
+      )
+        .argParser(parsePoolFlag)
+        .conflicts('nodes')
+    )
     .addOption(kubernetesVersionOption())
     .option('--zones <names>', 'spread the nodes over these comma-separated zones of a simulated cloud', parseZones)
     .option('--ephemeral', 'use a temporary data directory that is deleted when the cluster stops')

@@ -22,6 +22,7 @@ const standInNodesMax = nodesMax['stand-in']
 export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions, GivenManagerFlags {
   readonly timing: TimingName
   readonly nodes: number
+  readonly pool?: ClusterOptions['pools']
   readonly zones?: readonly string[]
   readonly stores: number
   readonly apiservers: number
@@ -148,6 +149,7 @@ async function readSchedulerOptions(
 const basicOptionsOf = (options: UpOptions): ClusterOptions => ({
   timing: options.timing,
   nodes: options.nodes,
+  ...(options.pool === undefined ? {} : { pools: options.pool }),
   ...(options.zones === undefined ? {} : { zones: options.zones }),
   stores: options.stores,
   etcd: readEtcdOptions(options),

@@ -4,8 +4,8 @@ import { fileURLToPath } from 'node:url'
 import { Command } from 'commander'
 import type { ClusterOptions } from '../../../lib/hosts/threads/index.js'
 import { gatesOf } from '../../../lib/kubernetes/feature-gates/index.js'
-import { parseQuantity } from '../../../lib/kubernetes/object/index.js'
-import { type ClusterConfig, defaultClusterConfig } from '../../../lib/kubernetes/topology/index.js'
+import { ConfigReader, parseQuantity } from '../../../lib/kubernetes/object/index.js'
+import { type ClusterConfig, defaultClusterConfig, readPools } from '../../../lib/kubernetes/topology/index.js'
 import { getOwn } from '../../../lib/runtime/std/index.js'
 import type { StartOptions } from '../../../lib/testing/index.js'
 import { flagOfOption } from '../../arguments.js'
@@ -18,6 +18,7 @@ const passThroughOptions = [
   'historyMs',
   'podDelayMs',
   'nodeCapacity',
+  'pools',
   'threads',
   'loopbackPods',
   'allowsAll',
@@ -71,6 +72,7 @@ export async function readStartOptions({
   for (const [name, amount] of Object.entries(options.nodeCapacity ?? {}))
     if (typeof amount !== 'string' || amount.startsWith('-') || !parseQuantity(amount).ok)
       throw new Error(`nodeCapacity.${name} must be a quantity in quotes, such as '4' or '8Gi'`)
+  const pools = options.pools === undefined ? {} : { pools: parsePools(options.pools, args) }
   const parsed = await clusterOptionsOf(parse(args))
   if (options.schedulerConfiguration !== undefined) await validateSchedulerConfig(options, parsed)
   if (
@@ -80,7 +82,16 @@ export async function readStartOptions({
     throw new Error(
       'schedulerConfiguration and schedulerPlugins configure the scheduler, which schedulers: 0 turns off'
     )
-  return { ...parsed, ...passedThrough }
+  return { ...parsed, ...passedThrough, ...pools }
+}
+
+function parsePools(pools: unknown, args: readonly string[]): ClusterConfig['pools'] {
+  if (args.some(arg => /^--(nodes|pool)(=|$)/.test(arg)))
+    throw new Error('pools describes all nodes: remove nodes and --pool, and give each pool its nodes')
+  const fields = new ConfigReader(pools, 'pools')
+  const parsed = readPools(fields)
+  if (fields.faults.length > 0) throw new Error(fields.faults.join('\n'))
+  return parsed
 }
 
 async function validateSchedulerConfig(

@@ -30,8 +30,9 @@ export interface SimulatedClusterSpec {
 
 export interface PlannedMachine {
   readonly name: string
-  /** Present if the machine is a cloud instance. */
+  readonly pool?: string
   readonly zone?: string
+  readonly isCloudInstance?: true
   /** True if any actor on the machine can write to its disk, rather than only a store member. */
   readonly hasDisk?: boolean
   /** If set, the machine runs nothing until `SimulatedCluster.startMachine` starts it. */
@@ -51,6 +52,7 @@ interface Supervisor {
   hold(request: { readonly addresses: readonly string[]; readonly parent?: string }): void
   release(request: { readonly addresses: readonly string[]; readonly parent?: string }): void
   add(child: PlannedChild): void
+  revise(child: PlannedChild): void
   drop(child: { readonly address: string }): void
 }
 

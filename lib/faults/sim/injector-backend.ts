@@ -153,7 +153,7 @@ export class SimulatedHost implements FaultHost {
     if (action.act === 'kill') return this.#killRejection(action)
     if (
       action.act !== 'terminate' ||
-      this.#machines.some(({ name, zone }) => name === action.machine && zone !== undefined)
+      this.#machines.some(({ name, isCloudInstance }) => name === action.machine && isCloudInstance === true)
     )
       return undefined
     return `${action.machine} is not a cloud instance: use a cluster with zones`
@@ -223,10 +223,15 @@ export class SimulatedHost implements FaultHost {
     return { ...this.#floods.hitCountsOf(inspection), ...this.#rules.hits }
   }
 
+  /** Of the faults that are already active, only those of pods apply to a new node. */
+  handleMachineAdded(machine: PlannedMachine): void {
+    if (this.#applied.pods.length > 0) this.#setPodFaults(this.#applied.pods, [machine])
+  }
+
   /** Sends the pod faults to the supervisors, which keep them for later incarnations of their kubelets. */
-  #setPodFaults(pods: FaultConditions['pods']): void {
+  #setPodFaults(pods: FaultConditions['pods'], machines = this.#machines): void {
     const faults = pods.length === 0 ? undefined : pods
-    for (const { address, actor } of this.#machines.flatMap(({ children }) => children))
+    for (const { address, actor } of machines.flatMap(({ children }) => children))
       if (actor === 'kubelet')
         this.#options.client.tell(`${rootMachine}/${machineOf(address)}` as Ref<Supervisor>, 'setFaults', {
           address,

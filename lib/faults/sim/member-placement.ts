@@ -38,6 +38,16 @@ export class MemberPlacement {
     return this.#removed
   }
 
+  /** Adds a machine to the list, or replaces the one of that name. This starts and stops nothing. */
+  record(machine: PlannedMachine): void {
+    const index = this.#machines.findIndex(({ name }) => name === machine.name)
+    this.#machines = index < 0 ? [...this.#machines, machine] : this.#machines.with(index, machine)
+  }
+
+  forget(name: string): void {
+    this.#machines = this.#machines.filter(machine => machine.name !== name)
+  }
+
   addressesOf(actor: string): string[] {
     const children = this.#machines.flatMap(machine => machine.children).filter(child => child.actor === actor)
     return children.map(({ address }) => address).filter(address => !this.#removed.has(address))

@@ -8,7 +8,7 @@ import { clusterPorts } from '../../io/simulated/index.js'
 import { type SimulatedNetwork, SimulatedSockets } from '../../io/sockets/index.js'
 import { ApiClient, type ApiRef } from '../../kubernetes/client/index.js'
 import { createSimulatedRouterPort } from '../../kubernetes/network/index.js'
-import type { AnyActor, FaultSummary, Flow } from '../../runtime/actor/index.js'
+import { type AnyActor, type FaultSummary, type Flow, machineOf } from '../../runtime/actor/index.js'
 import {
   type ClientContext,
   type PendingResult,
@@ -32,7 +32,7 @@ import {
   NoLeaderError
 } from '../index.js'
 import { AdvancedTime } from './advanced-time.js'
-import type { PlannedMachine, SimulatedClusterSpec } from './cluster-spec.js'
+import { type PlannedChild, type PlannedMachine, type SimulatedClusterSpec, supervisorOf } from './cluster-spec.js'
 import { SimulatedHost } from './injector-backend.js'
 import { MemberPlacement } from './member-placement.js'
 import { runSteps } from './virtual-time-generator-runner.js'
@@ -135,6 +135,42 @@ export class SimulatedCluster {
   startMachine({ name, children }: PlannedMachine, supervisor: AnyActor): void {
     const { policy } = this.#spec
     this.world.start(`root/${name}`, supervisor, { children, ...(policy && { policy }) }, 'root/main')
+  }
+
+  /** Starts a machine that is not in the specification. It may have the name of a removed one. */
+  addMachine(machine: PlannedMachine): void {
+    const { name, children } = machine
+    this.placement.record(machine)
+    if (this.world.isRunning(supervisorOf(name))) {
+      this.world.restartMachine(name)
+      for (const child of children) this.tellSupervisor('add', child)
+    } else this.startMachine(machine, this.#spec.supervisor)
+    this.#host.handleMachineAdded(machine)
+  }
+
+  /** Stops a machine for good. Its faults end, so that a later machine of the same name starts healthy. */
+  removeMachine(machine: PlannedMachine): PendingResult<void> {
+    // A fault can only be healed while its machine is listed, and must find nothing there to start again.
+    this.placement.record({ ...machine, children: [] })
+    for (const child of machine.children) this.tellSupervisor('drop', child)
+    this.world.killMachine(machine.name, false, 'its node was removed')
+    return pendingOf(this.#forgetMachine(machine.name))
+  }
+
+  *#forgetMachine(name: string): FaultSteps<void> {
+    for (const action of ['resume', 'heal']) {
+      if (!this.activeFaults.some(({ targets }) => targets.some(target => machineOf(target) === name))) break
+      try {
+        yield* this.injector.inject({ action, targets: [name] })
+      } catch (error) {
+        if (!(error instanceof FaultError)) throw error // The machine may have only faults that the other action ends.
+      }
+    }
+    this.placement.forget(name)
+  }
+
+  tellSupervisor(type: 'add' | 'revise' | 'drop', child: PlannedChild): void {
+    this.#client.tell(supervisorOf(machineOf(child.address)), type, child)
   }
 
   /** Runs `work` as the administrator, on a machine that faults do not affect. */

@@ -13,10 +13,11 @@ const isNode = ({ children }: PlannedMachine): boolean => children.some(({ actor
 
 export const machinesOf = (machines: readonly PlannedMachine[], isGone: (machine: string) => boolean): MachineInfo[] =>
   machines.map(machine => {
-    const { name, zone, hasDisk } = machine
+    const { name, pool, zone, hasDisk } = machine
     return {
       name,
       isNode: isNode(machine),
+      ...(pool !== undefined && { pool }),
       ...(zone !== undefined && { zone }),
       ...(hasDisk === true && { hasDisk }),
       ...(isGone(name) && { isGone: true })

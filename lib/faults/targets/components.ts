@@ -1,4 +1,4 @@
-// Resolves a name, glob, zone or role to machines, threads and actors.
+// Resolves a name, glob, zone, pool or role to machines, threads and actors.
 
 import { machineOf } from '../../runtime/actor/index.js'
 import { matchesGlob } from '../../runtime/std/index.js'
@@ -21,7 +21,12 @@ export interface ComponentSearch {
   readonly machinesOnly: boolean
 }
 
-const zonePrefix = 'zone/'
+const groupKinds = ['zone', 'pool'] as const
+type GroupKind = (typeof groupKinds)[number]
+const noGroupsHints: Readonly<Record<GroupKind, string>> = {
+  zone: 'start the cluster with --zones, or label nodes topology.kubernetes.io/zone',
+  pool: 'start the cluster with --nodes or --pool'
+}
 const listHint = '`kabuki chaos list` shows all targets'
 
 /**
@@ -69,7 +74,7 @@ export const isExactName = (name: string, { machines, parts }: FaultTopology): b
  */
 export function isUnknownName(name: string, { machines, parts }: FaultTopology): boolean {
   const first = machineOf(name)
-  if (isGlob(name) || /:|^(zone|leader|follower|root)$/.test(first)) return false
+  if (isGlob(name) || /:|^(zone|pool|leader|follower|root)$/.test(first)) return false
   return (
     !machines.some(machine => machine.name === first) &&
     !parts.some(({ role }) => role === first || `kube-${role}` === first)
@@ -78,7 +83,8 @@ export function isUnknownName(name: string, { machines, parts }: FaultTopology):
 
 function resolveName(name: string, topology: FaultTopology, search: ComponentSearch): string[] {
   if (isExactName(name, topology)) return [name]
-  if (name.startsWith(zonePrefix)) return resolveZone(name.slice(zonePrefix.length), topology, search)
+  const groupKind = groupKinds.find(kind => name.startsWith(`${kind}/`))
+  if (groupKind !== undefined) return resolveGroup(groupKind, name.slice(groupKind.length + 1), topology, search)
   if (isGlob(name)) return resolveGlob(name, topology, search)
   const [roleName = '', qualifier, ...more] = splitRole(name)
   const withRole = (role: string): ComponentInfo[] => topology.parts.filter(component => component.role === role)
@@ -88,19 +94,22 @@ function resolveName(name: string, topology: FaultTopology, search: ComponentSea
   return resolveRole(all, qualifier, search).map(({ address }) => address)
 }
 
-function resolveZone(
-  zone: string,
+const groupsOf = (kind: GroupKind, machines: FaultTopology['machines']): string[] => [
+  ...new Set(machines.flatMap(machine => machine[kind] ?? []))
+]
+
+/** Returns the nodes of the zones or pools that match the glob. */
+function resolveGroup(
+  kind: GroupKind,
+  glob: string,
   { machines }: FaultTopology,
   { includesDown, outlastsRestart }: ComponentSearch
 ): string[] {
-  const zones = [...new Set(machines.flatMap(machine => machine.zone ?? []))]
-  if (zones.length === 0)
-    throw new FaultError(
-      'no node is in a zone: start the cluster with --zones, or label nodes topology.kubernetes.io/zone'
-    )
-  const found = machines.filter(machine => machine.zone !== undefined && matchesGlob(zone, machine.zone))
+  const groups = groupsOf(kind, machines)
+  if (groups.length === 0) throw new FaultError(`no node is in a ${kind}: ${noGroupsHints[kind]}`)
+  const found = machines.filter(machine => machine[kind] !== undefined && matchesGlob(glob, machine[kind]))
   if (found.length === 0)
-    throw new FaultError(`there is no zone ${JSON.stringify(zone)}: the zones are ${formatNames(zones)}`)
+    throw new FaultError(`there is no ${kind} ${JSON.stringify(glob)}: the ${kind}s are ${formatNames(groups)}`)
   const eligible = found.filter(({ isGone }) => includesDown || outlastsRestart || isGone !== true)
   return (eligible.length > 0 ? eligible : found).map(({ name }) => name)
 }
@@ -171,7 +180,7 @@ function unknownTargetError(
     ...targetable.map(({ role }) => role),
     ...elected.flatMap(({ role }) => [`${role}:leader`, `${role}:follower`, ...(role === 'store' ? ['leader'] : [])]),
     ...machineNames,
-    ...machines.flatMap(({ zone }) => (zone === undefined ? [] : [zonePrefix + zone])),
+    ...groupKinds.flatMap(kind => groupsOf(kind, machines).map(group => `${kind}/${group}`)),
     ...(name.includes('/') ? targetable.map(({ address }) => address) : [])
   ]
   const suggestions = formatSuggestions(name, names)

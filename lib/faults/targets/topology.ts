@@ -60,6 +60,7 @@ export interface ExternalNode {
 export interface MachineInfo {
   readonly name: string
   readonly isNode: boolean
+  readonly pool?: string
   readonly zone?: string
   /** True if any actor on the machine can write to its disk, rather than only a store member. */
   readonly hasDisk?: boolean

@@ -13,8 +13,10 @@ import {
   defaultClusterConfig,
   leaderElectionError,
   type NodeChanges,
+  nodesError,
   noNodeChanges,
-  storeTimingError
+  storeTimingError,
+  withRangesRecorded
 } from '../../kubernetes/topology/index.js'
 import { requireUnix } from '../../runtime/platform/index.js'
 import { readAddedControllers } from './added-controllers.js'
@@ -93,6 +95,8 @@ export function resolveClusterConfig(options: ClusterOptions): ClusterConfig {
   if (config.kubeletRoot !== undefined) requireUnix('--kubelet-root-dir')
   const electionError = leaderElectionError(config)
   if (electionError !== undefined) throw new Error(electionError)
+  const poolsError = nodesError(config)
+  if (poolsError !== undefined) throw new Error(poolsError)
   checkMounts(config, options.dataDir)
   checkAllowedPorts(config)
   checkDefaultStorageClass(config)
@@ -142,7 +146,10 @@ export async function assembleCluster(
   progress('certificates ready')
   signal.throwIfAborted()
   const { pki, signingKeyPem } = credentials
-  const metadata = (await membership?.join(dataDir, stored.facts, port, credentials)) ?? stored.facts
+  const facts = (await membership?.join(dataDir, stored.facts, port, credentials)) ?? stored.facts
+  const member = membership?.number
+  const nodes = withRangesRecorded(config, { nodeChanges: facts.nodes ?? noNodeChanges, member })
+  const metadata = { ...facts, nodes }
   const token = pki === undefined ? '' : dashboardToken(pki)
   const provided = {
     ...environmentOf(resources, options, credentials, token),
@@ -160,11 +167,12 @@ export async function assembleCluster(
       nodeChanges,
       controllers: readAddedControllers(dataDir)
     })
-  const topology = topologyOf(metadata.nodes ?? noNodeChanges)
-  for (const line of nodeChangeLines(config, metadata.nodes)) progress(line)
+  const topology = topologyOf(nodes)
+  for (const line of nodeChangeLines(config, nodes, member)) progress(line)
   for (const line of keptVolumeLines(dataDir, topology)) progress(line)
   makeDriverFolders(topology, config.kubeletRoot)
   writeKubeconfigs(dataDir, `https://127.0.0.1:${port}`, credentials, config)
+  await kernel?.set({ machines: topology.machineRanges })
   const runtime = await startRuntime(resources, config, options, metadata)
   if (addresses.loopback === 'one') runtime.addresses.confine()
   if (kernel !== undefined) runtime.useKernel(kernel)

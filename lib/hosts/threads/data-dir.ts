@@ -26,6 +26,7 @@ import {
 } from '../../runtime/platform/index.js'
 import { removeScratch, unlockDirectories } from '../../runtime/threads/index.js'
 import { dataDirDefault, kabukiCommand } from './format-shell-command.js'
+import { upgradeNodeChanges } from './saved-nodes.js'
 import { withProcessLock } from './socket-lock.js'
 
 /** Removal is retried because threads and containers that are shutting down may still write files. */
@@ -55,7 +56,7 @@ export interface ClusterFacts {
   readonly hasRoutedServices?: boolean | undefined
   /** Set if the cluster's volumes, if any, belong to real containers. */
   readonly hasRealVolumes?: true | undefined
-  /** This is absent if no node was ever added or removed. */
+  /** Earlier releases wrote this only once a node was added or removed. */
   readonly nodes?: NodeChanges
   /** The id in the cluster record of the external etcd that this directory was last used with. */
   readonly memberOf?: string
@@ -229,9 +230,9 @@ function makeDirectory(directory: string): void {
 export function readFacts(dataDir: string): ClusterFacts | undefined {
   try {
     const metadata = JSON.parse(fs.readFileSync(path.join(dataDir, metadataFile), 'utf8')) as Partial<ClusterFacts>
-    return typeof metadata.id === 'string'
-      ? { clockOffsetMs: 0, clusterMs: 0, ...metadata, id: metadata.id }
-      : undefined
+    if (typeof metadata.id !== 'string') return undefined
+    const nodes = metadata.nodes && { nodes: upgradeNodeChanges(metadata.nodes) }
+    return { clockOffsetMs: 0, clusterMs: 0, ...metadata, ...nodes, id: metadata.id }
   } catch {
     return undefined
   }

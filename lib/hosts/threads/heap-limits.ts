@@ -1,7 +1,7 @@
 // Chooses the heap limits of a thread from the actor that it runs. The limits match the store's quota, so the store
 // rejects writes before a thread runs out of memory.
 
-import type { ClusterConfig } from '../../kubernetes/topology/index.js'
+import { type ClusterConfig, nodeCountOf } from '../../kubernetes/topology/index.js'
 import type { HeapLimits } from '../../runtime/threads/index.js'
 import { quotaBytesDefault } from '../../store/member/index.js'
 
@@ -57,8 +57,8 @@ const smallNodesMax = 100
 export function heapLimitsOf(config: ClusterConfig, actor: string): Partial<HeapLimits> {
   // With `threads: 'one'`, the store's thread also runs the API server and all controllers. Without nodes, they have
   // little to do.
-  const isControlPlane = actor === 'store' && config.threads === 'one' && config.nodes > 0
-  const isLarge = isControlPlane || (config.runtime === 'simulated' && config.nodes > smallNodesMax)
+  const isControlPlane = actor === 'store' && config.threads === 'one' && nodeCountOf(config) > 0
+  const isLarge = isControlPlane || (config.runtime === 'simulated' && nodeCountOf(config) > smallNodesMax)
   const isAllocationHeavy = allocationHeavyActors.includes(actor) || (isLarge && allocationHeavyIfLarge.includes(actor))
   const budgetBytes =
     config.threadMemoryBytes ||

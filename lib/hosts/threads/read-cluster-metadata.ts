@@ -6,7 +6,7 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { nanoid } from 'nanoid'
-import { type ClusterConfig, noNodeChanges, workerIndex } from '../../kubernetes/topology/index.js'
+import { type ClusterConfig, configuredNodes, type NodeChanges } from '../../kubernetes/topology/index.js'
 import { openFile } from '../../runtime/platform/index.js'
 import { markFileOf, marksFolder } from '../../runtime/threads/index.js'
 import { clusterIdOf, segmentHeaderBytes } from '../../store/wal/index.js'
@@ -81,10 +81,11 @@ export function storeAdvice(dataDir: string, { facts }: StoredCluster): string {
   )
 }
 
-/** Returns startup messages that explain why the cluster's nodes differ from the `--nodes` count. */
-export function nodeChangeLines({ nodes }: ClusterConfig, { added, removed } = noNodeChanges): string[] {
-  const more = added.map(({ name }) => name).filter(name => workerIndex(name) >= nodes)
-  const fewer = removed.filter(name => workerIndex(name) < nodes)
+/** Returns startup messages that explain why the cluster's nodes differ from the configured ones. */
+export function nodeChangeLines(config: ClusterConfig, { added, removed }: NodeChanges, member?: number): string[] {
+  const configured = new Set(configuredNodes(config, member).map(({ name }) => name))
+  const more = added.map(({ name }) => name).filter(name => !configured.has(name))
+  const fewer = removed.filter(name => configured.has(name))
   return [
     ...(more.length === 0 ? [] : [`with ${more.join(', ')}, added by \`kabuki node add\``]),
     ...(fewer.length === 0 ? [] : [`without ${fewer.join(', ')}, removed by \`kabuki node remove\``])

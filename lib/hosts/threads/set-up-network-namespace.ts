@@ -5,17 +5,16 @@ import {
   type AddressConfig,
   balancerRange,
   hostAlias,
-  machineRanges,
   routedRanges,
   serviceRanges,
   uplinkRange
 } from '../../kubernetes/network/index.js'
-import { type ClusterConfig, nodesMax, workerMachineName } from '../../kubernetes/topology/index.js'
+import type { ClusterConfig } from '../../kubernetes/topology/index.js'
 import { allowedPortRules } from './allowed-host-ports.js'
 
 /** Throws an error with advice for the user if this host cannot set up the network. */
 export async function openRoutedNetwork(addressing: AddressConfig, config: ClusterConfig): Promise<KernelRules> {
-  const { serviceCidr: configuredCidr, apiservers, allowHostPorts } = config
+  const { serviceCidr: configuredCidr, allowHostPorts } = config
   const ranges = [
     addressing.routed?.pods ?? routedRanges.pods,
     balancerRange(addressing),
@@ -31,9 +30,6 @@ export async function openRoutedNetwork(addressing: AddressConfig, config: Clust
     loopback: ranges.filter(isLoopback),
     uplink: uplinkRange
   })
-  const names = (count: number, nameOf: (index: number) => string): string[] =>
-    Array.from({ length: count }, (_, index) => nameOf(index))
-  const controls = names(apiservers, index => `control-${index}`)
   await Promise.all([routes, rules.services.open().catch(throwUnsupported)])
   if (allowHostPorts.length > 0) await loadRules(allowedPortRules(allowHostPorts))
   const proxied = [
@@ -41,6 +37,6 @@ export async function openRoutedNetwork(addressing: AddressConfig, config: Clust
     ...serviceRanges(addressing, configuredCidr),
     ...(config.advertiseAddress === undefined ? [] : [config.advertiseAddress])
   ]
-  await rules.set({ proxied, machines: machineRanges(addressing, controls, names(nodesMax.runc, workerMachineName)) })
+  await rules.set({ proxied })
   return rules
 }

@@ -36,7 +36,7 @@ const listenerWords = 6 // A slot holds the state (1 word), the address (4), and
 // With half the slots in use, fewer than 1 in 10^9 insertions find no free slot within it.
 const probesMax = 128
 const rangesMax = 2048
-const nameBytesMax = 60
+const nameBytesMax = 256 // A node's name has up to 253.
 // A range entry holds its kind (0 until it is written), first address, prefix length and loopback alias, and the length
 // and bytes of its machine's name.
 const rangeWords = 8 + nameBytesMax / 4

@@ -1,6 +1,6 @@
 // Lists the nodes that run outside this process, from their Node and Pod objects.
 
-import { isKabukiNodeName, memberOf } from '../names/index.js'
+import { hasBuiltInKubelet, isKabukiNodeName, memberOf } from '../names/index.js'
 import { findCondition } from '../object/index.js'
 import type { ClusterStatus, ExternalNodeLine } from './cluster-status.js'
 import type { StoredObject } from './ownership-tree.js'
@@ -11,6 +11,7 @@ export function externalNodesOf(
   objects: readonly StoredObject[]
 ): ExternalNodeLine[] {
   const members = new Set(machines.filter(({ name }) => name !== 'root').map(({ name }) => memberOf(name)))
+  const ownNames = new Set(machines.map(({ name }) => name))
   const pods = new Map<string, number>()
   for (const { object } of objects) {
     if (object?.kind !== 'Pod' || ['Succeeded', 'Failed'].includes(object.status?.phase)) continue
@@ -19,7 +20,7 @@ export function externalNodesOf(
   return objects.flatMap(({ object }) => {
     if (object?.kind !== 'Node') return []
     const { name } = object.metadata
-    if (isKabukiNodeName(name) && members.has(memberOf(name))) return []
+    if (ownNames.has(name) || (hasBuiltInKubelet(object) && members.has(memberOf(name)))) return []
     const { conditions = [], addresses = [], nodeInfo = {} } = object.status ?? {}
     return {
       name,

@@ -25,5 +25,19 @@ export const isStandIn = ({
   readonly metadata: { readonly labels?: Readonly<Record<string, string>> }
 }): boolean => metadata.labels?.[standInLabel] === 'true'
 
-/** Returns whether the name is one that a kabuki process uses, or may later use, for a node. */
+/**
+ * Returns whether the name is reserved for kabuki's own nodes. In a cluster that others can join they have only such
+ * names, so that no other kubelet can pass for one of them. Elsewhere they can have any name.
+ */
 export const isKabukiNodeName = (name: string): boolean => /^(m\d+-)?worker-\d+$/.test(name)
+
+export const builtInOsImage = 'kabuki'
+
+interface ReportedNode {
+  readonly metadata: { readonly name?: string }
+  readonly status?: { readonly nodeInfo?: { readonly osImage?: string } }
+}
+
+/** This trusts the Node's status, which a kubelet on another machine could forge. */
+export const hasBuiltInKubelet = ({ metadata, status }: ReportedNode): boolean =>
+  isKabukiNodeName(metadata.name ?? '') || status?.nodeInfo?.osImage === builtInOsImage

@@ -264,6 +264,8 @@ export const subresourceBodyKinds = {
 } as const satisfies Readonly<Record<string, KindNames>>
 
 export {
+  builtInOsImage,
+  hasBuiltInKubelet,
   isKabukiNodeName,
   isStandIn,
   standInLabel,
@@ -280,10 +282,12 @@ export {
   type Candidate,
   type CandidateStart,
   candidateOf,
+  isControlMachineName,
   isHeldByOtherMember,
   memberName,
   memberOf
 } from './member-machine-names.js'
+export { isRestrictedNodeLabel, nodeCapacityDefault, poolLabel, zoneLabel } from './node-labels.js'
 export {
   clusterDnsIndex,
   defaultServiceCidrName,

@@ -66,7 +66,7 @@ export const nodePrefix = (config: AddressConfig, index: number): string =>
 /** Returns an API server's own address. It is used if there are several API servers, or if pods are routed. */
 export const apiserverAddress = (config: AddressConfig, index: number): string =>
   addressIn(netPrefix(config, apiserversNet), firstApiserverIndex + index)
-/** Maps each control plane machine to its API server's address, and each node to its address range. */
+/** Maps each control plane machine to its API server's address, and each node to its range. `nodes` has '' for a free one. */
 export const machineRanges = (
   config: AddressConfig,
   controls: readonly string[],
@@ -74,7 +74,7 @@ export const machineRanges = (
 ): Record<string, string> =>
   Object.fromEntries([
     ...controls.map((machine, index) => [machine, apiserverAddress(config, index)]),
-    ...nodes.map((machine, index) => [machine, `${nodePrefix(config, index)}.0/24`])
+    ...nodes.flatMap((machine, index) => (machine === '' ? [] : [[machine, `${nodePrefix(config, index)}.0/24`]]))
   ])
 export const balancerRange = ({ podOctet }: AddressConfig): string => `127.${podOctet}.${balancersNet}.0/24`
 

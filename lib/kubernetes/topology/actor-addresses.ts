@@ -3,7 +3,7 @@
 import type { Ref } from '../../runtime/actor/index.js'
 import { dnsActor } from '../names/index.js'
 import type { ClusterConfig } from './cluster-config.js'
-import { controlMachineName } from './nodes.js'
+import { controlMachineName } from './machine-names.js'
 import type { ClusterEnvironment } from './settings-provided-by-host.js'
 
 export const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)

@@ -6,6 +6,8 @@ import { type BooleanSettings, defaultVersion, type KubernetesVersion } from '..
 import { type GivenManagerFlags, mapManagerFlags } from '../manager-flags/index.js'
 import type { ProxyMode } from '../proxy/index.js'
 import type { UserPlugin } from '../scheduler/index.js'
+import type { NodeSpec } from './nodes.js'
+import type { NodePool } from './pools.js'
 import type { TimingName } from './timing.js'
 import type { ModuleImage } from './user-images.js'
 
@@ -13,7 +15,12 @@ export interface ClusterConfig extends GivenManagerFlags {
   readonly kubernetesVersion: KubernetesVersion
   /** `quick` lifts the rate limits, and shortens timeouts and back-offs. An option that sets one value overrides it. */
   readonly timing: TimingName
+  /** The size of the pool `worker`, which a cluster has unless it has `pools` or `exportedNodes`. */
   readonly nodes: number
+  /** Groups of nodes that are alike, by name. One with the name of an exported pool changes that pool. */
+  readonly pools?: Readonly<Record<string, NodePool>> | undefined
+  /** The nodes of a real cluster. Their Node objects must be in the store when their kubelets start. */
+  readonly exportedNodes?: readonly NodeSpec[] | undefined
   /** The resources of each initial node that differ from the default, such as `{ cpu: '32' }`. */
   readonly nodeCapacity?: Readonly<Record<string, string>> | undefined
   /**
@@ -129,6 +136,8 @@ export const defaultClusterConfig: ClusterConfig = {
   kubernetesVersion: defaultVersion,
   timing: 'kubernetes',
   nodes: 3,
+  pools: undefined,
+  exportedNodes: undefined,
   nodeCapacity: undefined,
   zones: [],
   cpus: undefined,
@@ -186,3 +195,7 @@ export const defaultClusterConfig: ClusterConfig = {
  */
 export const isSharedCluster = ({ etcd, advertiseAddress, serviceCidr }: ClusterConfig): boolean =>
   etcd !== undefined && (advertiseAddress !== undefined || serviceCidr !== '')
+
+/** Whether other kabuki processes or the kubelets of other machines may join this cluster. */
+export const isJoinableCluster = (config: ClusterConfig): boolean =>
+  config.advertiseAddress !== undefined || isSharedCluster(config)

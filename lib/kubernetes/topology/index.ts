@@ -1,10 +1,13 @@
 // Defines a cluster's configuration, and turns it into a topology of actors, threads and machines. This module has no
 // side effects.
 
+export { zoneLabel } from '../names/index.js'
 export { clusterSupervisor, dashboard, rootSupervisor } from './actor-addresses.js'
 export { type ClusterConfig, defaultClusterConfig, isSharedCluster } from './cluster-config.js'
 export { cpusRange } from './cpus.js'
 export { leaderElectionError, leaderElectionRangeMs } from './leader-election.js'
+export { type ChildChange, planChildChanges } from './machine-changes.js'
+export { controlMachineName, nodeNameError } from './machine-names.js'
 export {
   isMonitoredActor,
   type MetricsArgs,
@@ -12,22 +15,23 @@ export {
   metricsPortOf,
   metricsPortsOf
 } from './metrics-ports.js'
+export { listPools, type NodeRequest, type PoolState, planNode } from './new-nodes.js'
+export { withResources } from './node-resources.js'
 export {
-  type AddedNode,
-  controlMachineName,
+  type ClusterNode,
+  listNodes,
   type NodeChanges,
   type NodeSpec,
-  nextNodeName,
-  nodeIndexes,
+  type NodeTaint,
   nodesMax,
   noNodeChanges,
   withNode,
   withoutNode,
-  workerIndex,
-  workerMachineName,
-  zoneLabel
+  withRangesRecorded
 } from './nodes.js'
-export { proberArgsOf } from './prober.js'
+export { bootTimeMsMax, nodeResourcesError, nodesError, readPools } from './pool-options.js'
+export { configuredNodes, defaultPoolName, hasCloud, type NodePool, nodeCountOf, parseTaint } from './pools.js'
+export { podPrefixesOf, proberArgsOf } from './prober.js'
 export { networkedEnvironment, simulatedEnvironment } from './settings-provided-by-host.js'
 export { electionTimeoutRangeMs, heartbeatIntervalRangeMs, storeTimingError } from './store-timing.js'
 export { type TimingName, timingNames } from './timing.js'

@@ -2,6 +2,7 @@
 
 import type { ChildSpec } from '../../runtime/supervisor/index.js'
 import type { ClusterConfig } from './cluster-config.js'
+import type { ClusterNode } from './nodes.js'
 import type { ClusterEnvironment } from './settings-provided-by-host.js'
 import { threadGroupOf } from './threads.js'
 
@@ -16,9 +17,13 @@ export const startingOnDemand = (child: ChildSpec): ChildSpec => ({ ...child, on
 export const countingRestarts = (child: ChildSpec): ChildSpec => ({ ...child, countsRestarts: true })
 
 /** Starting the runtimes of a thousand simulated nodes would add a third to the start of their cluster. */
-export const hasRuntimeOnDemand = (config: ClusterConfig, environment: ClusterEnvironment, index: number): boolean =>
+export const hasRuntimeOnDemand = (
+  config: ClusterConfig,
+  environment: ClusterEnvironment,
+  node: ClusterNode
+): boolean =>
   config.runtime !== 'simulated' ||
-  (index >= eagerRuntimesMax && threadGroupOf(config, environment, index) !== undefined)
+  ((node.configured?.position ?? 0) >= eagerRuntimesMax && threadGroupOf(config, environment, node) !== undefined)
 
 /**
  * The DNS server starts on demand unless there can be real pods. Their lookups bypass the fabric, and so could not

@@ -6,6 +6,7 @@
 
 import type { ChildSpec } from '../../runtime/supervisor/index.js'
 import type { ClusterConfig } from './cluster-config.js'
+import type { ClusterNode } from './nodes.js'
 
 /**
  * Users mostly inspect the first nodes and inject faults into them, so the other nodes never share a thread with these.
@@ -24,26 +25,28 @@ export const inOwnThread = (address: string, actor: string, args: unknown): Chil
   thread: address
 })
 
-/** An inclusive range of zero-based node indexes that share threads. */
+/** An inclusive range of positions of configured nodes that share threads. */
 interface ThreadGroup {
   readonly first: number
   readonly last: number
 }
 
 /**
- * Returns the nodes that share threads with this one, or undefined if it has its own threads. A node beyond the
- * configured count always has its own.
+ * Returns the nodes that share threads with this one, or undefined if it has its own threads. A node that is not a
+ * configured one always has its own.
  */
 export function threadGroupOf(
-  { nodes, runtime, nodeThreads }: ClusterConfig,
+  { runtime, nodeThreads }: ClusterConfig,
   { hasThreads }: { readonly hasThreads?: boolean },
-  index: number
+  { configured }: ClusterNode
 ): ThreadGroup | undefined {
-  if (index >= nodes || hasThreads !== true) return undefined
-  if (index < firstNodes) return nodeThreads === 'one' ? { first: 0, last: Math.min(firstNodes, nodes) - 1 } : undefined
-  const count = runtime === 'simulated' ? nodesPerThread.simulated : nodesPerThread.others
-  const first = index - ((index - firstNodes) % count)
-  return { first, last: Math.min(first + count, nodes) - 1 }
+  if (configured === undefined || hasThreads !== true) return undefined
+  const { position, count } = configured
+  if (position < firstNodes)
+    return nodeThreads === 'one' ? { first: 0, last: Math.min(firstNodes, count) - 1 } : undefined
+  const size = runtime === 'simulated' ? nodesPerThread.simulated : nodesPerThread.others
+  const first = position - ((position - firstNodes) % size)
+  return { first, last: Math.min(first + size, count) - 1 }
 }
 
 export function withSharedThread<Child extends { readonly actor: string }>(

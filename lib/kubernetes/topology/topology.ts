@@ -15,9 +15,11 @@ import { type etcdArgs, storeArgs } from './arguments/store.js'
 import type { ClusterConfig } from './cluster-config.js'
 import { withCpus } from './cpus.js'
 import { dnsArgs, hasDns } from './dns.js'
-import { addressRangesOf } from './ip-addresses.js'
+import { addressRangesOf, machineRangesOf } from './ip-addresses.js'
+import { controlMachineName } from './machine-names.js'
 import { withMetrics } from './metrics-ports.js'
-import { addedNode, controlMachineName, hasPodNetwork, nodeIndexes, workerMachineName, zoneLabel } from './nodes.js'
+import { type ClusterNode, hasPodNetwork, listNodes } from './nodes.js'
+import { isCloudInstance } from './pools.js'
 import { restartTimingOf } from './restart-timing.js'
 import type { ClusterEnvironment } from './settings-provided-by-host.js'
 import { countingRestarts, hasDnsOnDemand, hasRuntimeOnDemand, startingOnDemand } from './start-policy.js'
@@ -36,8 +38,11 @@ export type { ChildSpec }
 
 export interface MachineSpec {
   readonly name: string
-  /** The machine's zone, if it runs in a simulated cloud. */
+  /** This is present if, and only if, the machine is a node. */
+  readonly pool?: string
   readonly zone?: string
+  /** Whether the machine runs in a simulated cloud, which can terminate it. */
+  readonly isCloudInstance?: true
   readonly children: readonly ChildSpec[]
 }
 
@@ -45,6 +50,8 @@ export interface ClusterTopology {
   readonly machines: readonly MachineSpec[] // The machines are listed in the order in which they start.
   /** The cluster's address ranges, which must be known before anything listens or dials. */
   readonly addressRanges: readonly AddressRangeSpec[]
+  /** The addresses of each machine that has some, as one range. */
+  readonly machineRanges: Readonly<Record<string, string>>
 }
 
 /** The type of each actor's start arguments, by its name in the actor catalog. */
@@ -69,6 +76,7 @@ export function buildTopology(config: ClusterConfig, environment: ClusterEnviron
     config.controllerManagers,
     config.schedulers
   )
+  const nodes = listNodes(config, environment)
   const machines: MachineSpec[] = [
     ...upTo(controlMachineCount).map(index => ({
       name: controlMachineName(index, environment.member),
@@ -76,12 +84,12 @@ export function buildTopology(config: ClusterConfig, environment: ClusterEnviron
         withMetrics(config, environment, child)
       )
     })),
-    ...nodeIndexes(config, environment.nodeChanges).map(index => ({
-      name: workerMachineName(index, environment.member),
-      ...(config.zones.length > 0 && {
-        zone: addedNode(environment, index)?.labels[zoneLabel] ?? (config.zones[index % config.zones.length] as string)
-      }),
-      children: workerActors(config, environment, index)
+    ...nodes.map(node => ({
+      name: node.name,
+      pool: node.pool,
+      ...(node.zone !== undefined && { zone: node.zone }),
+      ...(isCloudInstance(config, node) && { isCloudInstance: true as const }),
+      children: nodeActors(config, environment, node)
     })),
     ...(environment.controllers ?? []).map(controller => controllerMachineSpec(config, environment, controller))
   ]
@@ -91,8 +99,9 @@ export function buildTopology(config: ClusterConfig, environment: ClusterEnviron
   })
   const placed = machines.map(each => ({ ...each, children: each.children.map(place) }))
   return {
-    machines: [...placed, { name: 'root', children: rootActors(config, environment) }],
-    addressRanges: addressRangesOf(config, environment)
+    machines: [...placed, { name: 'root', children: rootActors(config, environment, nodes) }],
+    addressRanges: addressRangesOf(config, environment, nodes),
+    machineRanges: machineRangesOf(config, environment, nodes)
   }
 }
 
@@ -133,20 +142,20 @@ function controlPlaneActors(config: ClusterConfig, environment: ClusterEnvironme
   ]
 }
 
-function workerActors(config: ClusterConfig, environment: ClusterEnvironment, index: number): ChildSpec[] {
-  const machine = workerMachineName(index, environment.member)
-  const threadGroup = threadGroupOf(config, environment, index)
+function nodeActors(config: ClusterConfig, environment: ClusterEnvironment, node: ClusterNode): ChildSpec[] {
+  const machine = node.name
+  const threadGroup = threadGroupOf(config, environment, node)
   const kubelet = withSharedThread(
-    countingRestarts(inOwnThread(`${machine}/kubelet`, 'kubelet', kubeletArgs(config, environment, index))),
+    countingRestarts(inOwnThread(`${machine}/kubelet`, 'kubelet', kubeletArgs(config, environment, node))),
     threadGroup
   )
-  const isOnDemand = hasRuntimeOnDemand(config, environment, index)
+  const isOnDemand = hasRuntimeOnDemand(config, environment, node)
   const runtimes = runtimeActors(config, environment, machine).map(child =>
     isOnDemand ? startingOnDemand(child) : child
   )
   if (!hasPodNetwork(config, environment)) return [kubelet, ...runtimes]
   const kubeProxy = withSharedThread(
-    inOwnThread(`${machine}/kube-proxy`, 'kube-proxy', kubeProxyArgs(config, environment, index)),
+    inOwnThread(`${machine}/kube-proxy`, 'kube-proxy', kubeProxyArgs(config, environment, node)),
     threadGroup
   )
   return [kubelet, ...runtimes, kubeProxy]
@@ -178,12 +187,16 @@ function controllerMachineSpec(
 }
 
 /** Returns the actors of the root machine, which cannot fail: the network fabric, the DNS server and the dashboard. */
-function rootActors(config: ClusterConfig, environment: ClusterEnvironment): ChildSpec[] {
+function rootActors(
+  config: ClusterConfig,
+  environment: ClusterEnvironment,
+  nodes: readonly ClusterNode[]
+): ChildSpec[] {
   const { page } = environment
   const needsFabric = hasDns(config, environment) || (config.runtime !== 'simulated' && config.apiservers > 1)
   const children: ChildSpec[] = []
   if (needsFabric || page !== undefined)
-    children.push(inOwnThread('root/fabric', 'fabric', fabricArgs(config, environment)))
+    children.push(inOwnThread('root/fabric', 'fabric', fabricArgs(config, environment, nodes)))
   if (hasDns(config, environment)) {
     const dns = inOwnThread(dnsActor, 'dns', dnsArgs(config, environment, apiserversOf(config, environment)))
     children.push(hasDnsOnDemand(config, environment) ? startingOnDemand(dns) : dns)

@@ -4,7 +4,8 @@
 // node that is down, and a restore withdraws it together with the deletion that caused it.
 
 import type { Node, PersistentVolume } from '../kinds/index.js'
-import { faultyProvisioner, isKabukiNodeName } from '../names/index.js'
+import { faultyProvisioner } from '../names/index.js'
+import { dns1123SubdomainErrors } from '../object/index.js'
 import { localVolumesPath, volumeAnnotations } from './binding.js'
 
 /**
@@ -38,13 +39,14 @@ export const localPath = ({ spec }: PersistentVolume): string | undefined =>
 export const nodeOfVolume = ({ spec }: PersistentVolume): string | undefined =>
   spec.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
 
-/** Returns undefined unless the local provisioner made the volume on one of kabuki's nodes. */
+/** Returns undefined unless a local provisioner made the volume. Its node may be an external one. */
 export function localVolumeOf(volume: PersistentVolume): LocalVolume | undefined {
   const provisioner = volume.metadata.annotations?.[volumeAnnotations.provisionedBy] ?? ''
   const node = nodeOfVolume(volume) ?? ''
   const path = volume.spec.hostPath?.path ?? localPath(volume) ?? ''
   const name = localVolumeName(path, provisioner === faultyProvisioner)
-  const isLocal = localProvisioners.has(provisioner) && isKabukiNodeName(node) && isLocalVolumeName(name)
+  const isLocal =
+    localProvisioners.has(provisioner) && dns1123SubdomainErrors(node).length === 0 && isLocalVolumeName(name)
   return isLocal ? { node, name } : undefined
 }
 

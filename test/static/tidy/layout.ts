@@ -287,7 +287,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/kubernetes/proxy': { imports: component },
   'lib/kubernetes/fabric': { imports: [...component, 'lib/kubernetes/proxy'] },
   'lib/kubernetes/topology': {
-    imports: [...base, ...of('kubernetes', 'feature-gates manager-flags names network')],
+    imports: [...base, ...of('kubernetes', 'feature-gates manager-flags names network object')],
     types: [
       'lib/runtime/supervisor',
       'lib/io/sockets',

@@ -4,6 +4,7 @@ import type { FaultConditions } from '../../../faults/index.js'
 import type { SimulatedCluster } from '../../../faults/sim/index.js'
 import { outside } from '../../../runtime/actor/index.js'
 import type { CallerNode } from '../../../tools/chaos/probe/index.js'
+import type { SimulatedNodes } from './simulated-nodes.js'
 
 export interface NodeState extends CallerNode {
   /** True if the node is paused or powered off, so that connections time out instead of being refused. */
@@ -12,8 +13,9 @@ export interface NodeState extends CallerNode {
 
 interface Snapshot {
   readonly conditions: FaultConditions
+  readonly podPrefixes: SimulatedNodes['podPrefixes']
   /** Whether each of the nodes' actors exists. */
-  readonly running: readonly boolean[]
+  readonly running: readonly (readonly [address: string, isRunning: boolean])[]
   readonly nodes: readonly NodeState[]
   /** The links between machines that have a fault, each in the form `from>to`. */
   readonly faultyLinks: readonly string[]
@@ -26,15 +28,13 @@ const faultLagMs = 60
 
 export class NodeStates {
   readonly #cluster: SimulatedCluster
-  readonly #names: readonly string[]
-  readonly #actors: readonly string[]
+  readonly #nodes: SimulatedNodes
   #snapshot: Snapshot | undefined
   #checkedMs = -1
 
-  constructor(cluster: SimulatedCluster, names: readonly string[]) {
+  constructor(cluster: SimulatedCluster, nodes: SimulatedNodes) {
     this.#cluster = cluster
-    this.#names = names
-    this.#actors = names.flatMap(name => [`${name}/shim`, `${name}/kube-proxy`])
+    this.#nodes = nodes
     const { world, injector } = cluster
     injector.listen(() => {
       this.#snapshot = undefined
@@ -47,9 +47,10 @@ export class NodeStates {
   /** This stays the same object until a node or a fault changes. */
   get current(): Snapshot {
     const { world } = this.#cluster
+    if (this.#snapshot?.podPrefixes !== this.#nodes.podPrefixes) this.#snapshot = undefined
     if (this.#snapshot !== undefined && this.#checkedMs === world.nowMs) return this.#snapshot
     this.#checkedMs = world.nowMs
-    const hasChanged = (was: boolean, index: number): boolean => was !== world.isRunning(this.#actors[index] as string)
+    const hasChanged = ([address, was]: Snapshot['running'][number]): boolean => was !== world.isRunning(address)
     if (this.#snapshot === undefined || this.#snapshot.running.some(hasChanged)) this.#snapshot = this.#takeSnapshot()
     return this.#snapshot
   }
@@ -59,21 +60,25 @@ export class NodeStates {
     const { conditions } = injector
     const states = new Map(this.#cluster.parts().map(({ address, state }) => [address, state]))
     const stateOf = (name: string) => states.get(`${name}/shim`)
-    const nodes = this.#names.map(name => ({
+    const { podPrefixes } = this.#nodes
+    const names = [...podPrefixes.keys()]
+    const nodes = names.map(name => ({
       name,
       isRunning: stateOf(name) === 'running',
       isSilent: stateOf(name) === 'paused' || conditions.unpowered.includes(name),
       isProxyDown: states.get(`${name}/kube-proxy`) !== 'running'
     }))
     const stopped = nodes.filter(({ isRunning }) => !isRunning).map(({ name }) => name)
-    const isolated = this.#names.filter(name =>
+    const isolated = names.filter(name =>
       conditions.traffic.some(
         ({ ways, condition }) => (condition.cut === true || condition.loss === 1) && ways[`${name}>${outside}`]
       )
     )
-    const running = this.#actors.map(address => world.isRunning(address))
+    const actors = names.flatMap(name => [`${name}/shim`, `${name}/kube-proxy`])
+    const running = actors.map(address => [address, world.isRunning(address)] as const)
     return {
       conditions,
+      podPrefixes,
       running,
       nodes,
       faultyLinks: Object.keys(conditions.links),

@@ -15,6 +15,7 @@ import type { World } from '../../../runtime/sim/index.js'
 import type { ProbeCallResult } from '../../../tools/chaos/probe/index.js'
 import type { NodeStates } from './node-states.js'
 import { PodAddresses } from './pod-addresses.js'
+import type { SimulatedNodes } from './simulated-nodes.js'
 import type { StoredObjects } from './stored-objects.js'
 import { respondAsWebhook } from './webhook-server.js'
 
@@ -37,7 +38,7 @@ export class PodServers implements SimulatedPeers {
   /** The calls to follow, by their tag. */
   readonly destinations = new Map<number | undefined, CallDestination>()
   readonly #nodes: NodeStates
-  readonly #nodesByPrefix: ReadonlyMap<string, string>
+  readonly #ranges: Pick<SimulatedNodes, 'nameAt'>
   readonly #dnsAddress: string
   readonly #addresses: PodAddresses
   readonly #world: World
@@ -47,10 +48,10 @@ export class PodServers implements SimulatedPeers {
     cluster: SimulatedCluster,
     objects: StoredObjects,
     nodes: NodeStates,
-    { podPrefixes, dnsAddress }: { readonly podPrefixes: Readonly<Record<string, string>>; readonly dnsAddress: string }
+    { ranges, dnsAddress }: { readonly ranges: Pick<SimulatedNodes, 'nameAt'>; readonly dnsAddress: string }
   ) {
     this.#nodes = nodes
-    this.#nodesByPrefix = new Map(Object.entries(podPrefixes).map(([node, prefix]) => [prefix, node]))
+    this.#ranges = ranges
     this.#dnsAddress = dnsAddress
     this.#addresses = new PodAddresses(objects)
     this.#world = cluster.world
@@ -72,7 +73,7 @@ export class PodServers implements SimulatedPeers {
   }
 
   isNode(address: string): boolean {
-    return this.#nodesByPrefix.has(prefixOf(address)) && address === nodeAddressOf(address)
+    return this.#nodeAt(address) !== undefined && address === nodeAddressOf(address)
   }
 
   unavailableNodes(): ReturnType<SimulatedPeers['unavailableNodes']> {
@@ -81,15 +82,16 @@ export class PodServers implements SimulatedPeers {
 
   onAttempt({ listener: { address }, caller }: SimulatedConnection): void {
     const destination = this.destinations.get(caller.tag)
-    if (destination === undefined || !this.#nodesByPrefix.has(prefixOf(address))) return
+    if (destination === undefined || this.#nodeAt(address) === undefined) return
     destination.endpoint = address
     destination.refusal = undefined
   }
 
   accept({ listener: { address, port }, payload, caller }: SimulatedConnection): ReturnType<SimulatedPeers['accept']> {
-    const name = this.#nodesByPrefix.get(prefixOf(address))
+    const name = this.#nodeAt(address)
     const node = this.#nodes.current.nodes.find(each => each.name === name)
-    if (node?.isSilent === true) return 'silent'
+    const isRemoved = name !== undefined && node === undefined
+    if (isRemoved || node?.isSilent === true) return 'silent'
     const pod = this.#addresses.podAt(address, port)
     if (pod === undefined) return 'refused'
     const state = node?.isRunning === true ? this.#stateOf(pod, port) : 'stopped'
@@ -116,9 +118,13 @@ export class PodServers implements SimulatedPeers {
     return 'listening'
   }
 
+  #nodeAt(address: string): string | undefined {
+    return this.#ranges.nameAt(prefixOf(address))
+  }
+
   /** Returns the pod that has the address, or else the name of its node. */
   #endAt(address: string): Pod | string | undefined {
-    return this.#addresses.ownerOf(address) ?? this.#nodesByPrefix.get(prefixOf(address))
+    return this.#addresses.ownerOf(address) ?? this.#nodeAt(address)
   }
 
   get #currentEffects(): FaultEffects {

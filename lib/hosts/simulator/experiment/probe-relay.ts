@@ -67,12 +67,13 @@ export class ProbeRelay {
 
   *#call(probe: Probe, caller: ChosenCaller, pending: PendingCall): Flow<void> {
     const tag = ++this.#lastTag
+    const podPrefix = this.#nodes.current.podPrefixes.get(caller.node) ?? ''
     const destination: CallDestination = {}
     this.#servers.destinations.set(tag, destination)
     if (!this.#isReady) yield* this.#awaitProber()
     const waitMs = (probe.timeoutMs ?? probeTimeoutMs) + startMsMax
     const reply = this.#isReady
-      ? yield* ask(proberAddress, waitMs, 'callService', { probe, node: caller.node, tag })
+      ? yield* ask(proberAddress, waitMs, 'callService', { probe, podPrefix, tag })
       : undefined
     this.#servers.destinations.delete(tag)
     const { server, ...route } = destination

@@ -14,20 +14,32 @@ import {
   type WatchEvent
 } from '../../../kubernetes/client/index.js'
 import { versionedResourceName } from '../../../kubernetes/feature-gates/index.js'
-import { healthOf } from '../../../kubernetes/health/index.js'
 import type { Pod } from '../../../kubernetes/kinds/index.js'
+import { dnsActor } from '../../../kubernetes/names/index.js'
 import { dnsAddress } from '../../../kubernetes/network/index.js'
 import { type ApiObject, parseSchemas, type Schemas } from '../../../kubernetes/object/index.js'
 import {
   buildTopology,
   defaultClusterConfig,
   type NewController,
+  type NodeChanges,
+  type NodeRequest,
   networkedEnvironment,
+  nodeCountOf,
+  nodesError,
+  noNodeChanges,
+  type PoolState,
   proberArgsOf
 } from '../../../kubernetes/topology/index.js'
 import { ClusterHistory, ObjectRecorder } from '../../../observability/history/cluster/index.js'
 import { answerQuestion, componentsInTrace, type Explanation } from '../../../observability/history/why/index.js'
-import type { ActorFacts, ActorInspection, ActorScrape, Flow } from '../../../runtime/actor/index.js'
+import {
+  type ActorFacts,
+  type ActorInspection,
+  type ActorScrape,
+  type Flow,
+  machineOf
+} from '../../../runtime/actor/index.js'
 import type { PendingResult as SimulatedResult, WorldObserver } from '../../../runtime/sim/index.js'
 import { formatDuration } from '../../../runtime/std/index.js'
 import type { HistoryRecord, TracedObject, TraceRecord } from '../../../runtime/trace/index.js'
@@ -55,6 +67,7 @@ import { PodServers } from './pod-servers.js'
 import { ProbeRelay } from './probe-relay.js'
 import { ServerEvidence } from './server-evidence.js'
 import { advanceSimulatedClock } from './simulated-advance.js'
+import { SimulatedNodes } from './simulated-nodes.js'
 import { SimulatedStoreOperations } from './store-operations.js'
 import { StoredObjects } from './stored-objects.js'
 import { type ControllerSupervisorLoader, planControllerMachine, startController } from './user-controllers.js'
@@ -120,12 +133,12 @@ export class SimulatedHost implements ExperimentHost {
   readonly #history = new ClusterHistory()
   readonly #storeOperations: SimulatedStoreOperations
   readonly #schemaBytes: Uint8Array
-  readonly #nodeCount: number
+  readonly #nodes: SimulatedNodes
   readonly #startMsMax: number
   readonly #apiservers: readonly string[]
   readonly #loadControllerSupervisor: ControllerSupervisorLoader | undefined
-  /** This is absent if the cluster has no nodes. */
-  readonly #startRelay: (() => ProbeRelay) | undefined
+  /** This returns undefined while the cluster has no nodes. */
+  readonly #startRelay: () => ProbeRelay | undefined
   #relay: ProbeRelay | undefined
   readonly #factsListeners = new Set<FactsListener>()
   #requestCount = 0
@@ -144,13 +157,17 @@ export class SimulatedHost implements ExperimentHost {
     this.#injectFault = injectFault ?? (fault => this.injectOwn(fault))
     this.#loadControllerSupervisor = loadControllerSupervisor
     const config = { ...defaultClusterConfig, ...cluster, runtime: 'simulated', unknownImages: 'simulate' } as const
+    const poolsError = nodesError(config)
+    if (poolsError !== undefined) throw new Error(poolsError)
     this.timing = config.timing
     this.#schemaBytes = cast.resources.get(
       versionedResourceName(config.kubernetesVersion, 'schemas.json')
     ) as Uint8Array
     const { listenAfterMs = 0, hasCloudDisks = false } = simulator ?? {}
     const controllers = hasCloudDisks ? ['-local-path-provisioner', ...config.controllers] : config.controllers
-    const { machines } = buildTopology({ ...config, controllers }, { ...networkedEnvironment, listenAfterMs })
+    const planMachines = (nodeChanges: NodeChanges) =>
+      buildTopology({ ...config, controllers }, { ...networkedEnvironment, listenAfterMs, nodeChanges }).machines
+    const machines = planMachines(noNodeChanges)
     this.objectRecorder = new ObjectRecorder(traceRecord => {
       this.#objects.record(traceRecord)
       record?.(traceRecord)
@@ -171,17 +188,18 @@ export class SimulatedHost implements ExperimentHost {
         : { onMessage: handleMessage })
     })
     this.#storeOperations = new SimulatedStoreOperations(this.cluster, this.objectRecorder)
-    const proberArgs = proberArgsOf(machines)
-    const podPrefixes = proberArgs?.podPrefixes ?? {}
-    const nodes = new NodeStates(this.cluster, Object.keys(podPrefixes))
-    const addresses = { podPrefixes, dnsAddress: dnsAddress(networkedEnvironment, config.serviceCidr) }
+    this.#nodes = new SimulatedNodes(this.cluster, config, machines, planMachines)
+    const nodes = new NodeStates(this.cluster, this.#nodes)
+    const addresses = { ranges: this.#nodes, dnsAddress: dnsAddress(networkedEnvironment, config.serviceCidr) }
     const evidence = (): ServerEvidence => new ServerEvidence(this.#objects.list<Pod>('pods'), simulator)
     const servers = new PodServers(this.cluster, this.#objects, nodes, addresses)
     this.cluster.network.peers = servers
-    this.#startRelay = proberArgs && (() => new ProbeRelay(this.cluster.world, nodes, servers, evidence(), proberArgs))
-    this.#nodeCount = Object.keys(podPrefixes).length
+    this.#startRelay = () => {
+      const proberArgs = proberArgsOf(this.#nodes.machines)
+      return proberArgs && new ProbeRelay(this.cluster.world, nodes, servers, evidence(), proberArgs)
+    }
     const electionsMs = startElectionTimeoutsMax * (config.electionTimeoutMs ?? 0)
-    this.#startMsMax = startMsMax + electionsMs + startMsPerNode * this.#nodeCount
+    this.#startMsMax = startMsMax + electionsMs + startMsPerNode * nodeCountOf(config)
     this.#apiservers = machines
       .flatMap(({ children }) => children)
       .filter(({ actor }) => actor === 'apiserver')
@@ -189,8 +207,12 @@ export class SimulatedHost implements ExperimentHost {
     if (hasCloudDisks) serveCloudDisks(this.cluster, this.#objects)
     this.cluster.injector.listen(({ record: { targets } }) => {
       this.#faults = undefined
-      this.#isApiFaulty ||= targets.some(target => !/^(worker-|pod\/|root\/dns)/.test(target))
+      this.#isApiFaulty ||= targets.some(target => this.#mayAffectApi(target))
     })
+  }
+
+  #mayAffectApi(target: string): boolean {
+    return !(target.startsWith('pod/') || target === dnsActor || this.#nodes.podPrefixes.has(machineOf(target)))
   }
 
   /**
@@ -198,13 +220,11 @@ export class SimulatedHost implements ExperimentHost {
    * component that the cluster lacks.
    */
   get isReady(): boolean {
-    const nodes = this.#objects.list<TracedObject>('minions').filter(node => healthOf(node).level === 'good')
-    if (nodes.length < this.#nodeCount || this.#objects.get('namespaces', 'default') === undefined) return false
+    if (!this.#nodes.areReady(this.#objects) || this.#objects.get('namespaces', 'default') === undefined) return false
     const parts = this.cluster.controlPlaneParts()
     const has = (role: string): boolean => parts.some(part => part.role === role)
     const hasLeader = (role: string): boolean => parts.some(part => part.role === role && part.leads === true)
-    const isTainted = nodes.some(({ spec }) => (spec?.taints ?? []).length > 0)
-    if (has('node-lifecycle-controller') && isTainted) return false
+    if (has('node-lifecycle-controller') && this.#nodes.areInitializing(this.#objects)) return false
     if (has('serviceaccount-controller') && this.#objects.get('serviceaccounts', 'default/default') === undefined)
       return false
     return ['controller-manager', 'scheduler'].filter(has).every(hasLeader)
@@ -348,6 +368,19 @@ export class SimulatedHost implements ExperimentHost {
     return this.#storeOperations.perform(operation)
   }
 
+  pools(): PendingResult<PoolState[]> {
+    return { done: true, value: this.#nodes.pools() }
+  }
+
+  addNode(request: NodeRequest): PendingResult<string> {
+    return this.#nodes.add(request)
+  }
+
+  removeNode(name: string): PendingResult<unknown> {
+    this.#relay?.finishCalls()
+    return this.#nodes.remove(name)
+  }
+
   addController(controller: NewController): PendingResult<undefined> {
     const supervisor = this.#loadControllerSupervisor?.(controller.module)
     if (supervisor === undefined)
@@ -397,7 +430,7 @@ export class SimulatedHost implements ExperimentHost {
         value: undefined,
         error: 'simulated containers run no command: remove --sim, or call a Service'
       }
-    this.#relay ??= this.#startRelay?.()
+    this.#relay ??= this.#startRelay()
     return (
       this.#relay?.call(probe) ?? {
         done: true,

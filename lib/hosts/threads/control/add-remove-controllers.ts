@@ -41,6 +41,10 @@ export async function addController(cluster: ChangeableCluster, request: NewCont
   if (nameError !== undefined) throw new Error(nameError)
   const names = addedNames(cluster)
   const isReplaced = names.includes(name)
+  if (!isReplaced && cluster.topology.machines.some(machine => machine.name === controllerMachine(name)))
+    throw new Error(
+      `the controller's machine would have the name of the node ${controllerMachine(name)}: rename the controller`
+    )
   if (!isReplaced && names.length >= controllersMax)
     throw new Error(
       `a cluster can have at most ${controllersMax} controllers: \`kabuki controller remove NAME\` removes one`

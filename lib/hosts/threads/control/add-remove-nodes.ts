@@ -1,16 +1,15 @@
-// Handles `kabuki node add` and `remove`. A rejected request changes nothing. The pods of a removed node are deleted
-// only after everything on it has stopped, and its volumes are kept.
+// Handles `kabuki node add` and `remove`, and starts and stops the machines of an experiment's nodes. A rejected request
+// changes nothing. The pods of a removed node are deleted only after everything on it has stopped, and its volumes are
+// kept.
 
-import { memberOf } from '../../../kubernetes/names/index.js'
 import {
-  type AddedNode,
-  nextNodeName,
-  nodeIndexes,
-  nodesMax,
+  type NodeRequest,
+  type NodeSpec,
+  nodeResourcesError,
+  planNode,
   withNode,
   withoutNode,
-  workerIndex,
-  workerMachineName,
+  withResources,
   zoneLabel
 } from '../../../kubernetes/topology/index.js'
 import { volumesFolderOf } from '../kept-volumes.js'
@@ -21,13 +20,10 @@ import { changeMachines } from './start-stop-machines.js'
 
 export { changeMachines }
 
-export interface NodeOptions {
-  /** A name of the form `worker-N`. Default: the highest existing number plus one. */
-  readonly name?: string
-  readonly labels?: AddedNode['labels']
-  readonly taints?: AddedNode['taints']
-  /** Default: the next zone if the cluster has zones, otherwise none. */
-  readonly zone?: string
+/** The labels, taints and capacity are added to those of the pool. */
+export interface NodeOptions extends NodeRequest {
+  readonly labels?: NodeSpec['labels']
+  readonly taints?: NodeSpec['taints']
   /** For example `{ cpu: '2', memory: '4Gi', pods: '20' }`. Other resources keep their defaults. */
   readonly capacity?: Readonly<Record<string, string | number>>
 }
@@ -48,45 +44,44 @@ export interface ListResponse {
 
 /** The number is limited because each added node has its own threads, which take about 40 MB. */
 const addedNodesMax = 32
-/** A node has a /24 for itself and its pods. */
-const podsMax = 250
-const optionNames = ['name', 'labels', 'taints', 'zone', 'capacity']
+const optionNames = ['name', 'pool', 'labels', 'taints', 'zone', 'capacity']
 const nodesPath = '/api/v1/nodes'
 
 export async function addNode(cluster: ChangeableCluster, options: NodeOptions): Promise<NodeChanged> {
   const unknown = Object.keys(options).find(name => !optionNames.includes(name))
   if (unknown !== undefined) throw new Error(`a node has no option ${unknown}: there are ${optionNames.join(', ')}`)
-  const { nodeChanges } = cluster
-  if (nodeChanges.added.length >= addedNodesMax)
-    throw new Error(`at most ${addedNodesMax} nodes can be added: for more, start the cluster with --nodes`)
-  const node = await validateNode(cluster, await chooseNodeName(cluster, options.name), options)
-  const { name } = node
-  const kubeletLabels = Object.entries(node.labels).filter(
-    ([key]) => key === zoneLabel || !/(^|\.)(kubernetes|k8s)\.io\//.test(key)
-  )
+  const request = { name: options.name, pool: options.pool, zone: requestedZoneOf(options) }
+  const planned = planAddedNode(cluster, request, options.name === undefined ? await nodeObjectNames(cluster) : [])
+  const node = await validateNode(cluster, planned, options)
+  const { name, zone } = node
   const keptVolumes = volumesFolderOf(cluster.runtime.dataDir, name)
-  await changeMachines(cluster, withNode(nodeChanges, { ...node, labels: Object.fromEntries(kubeletLabels) }))
-  // NodeRestriction forbids a kubelet to set most Kubernetes labels, such as a role, on its own Node. So we add those
-  // through the API.
-  if (kubeletLabels.length < Object.keys(node.labels).length) {
-    const labelled = await callApi(cluster, 'PATCH', `${nodesPath}/${name}`, { metadata: { labels: node.labels } })
-    requireSuccess(labelled, `${name} was added, but lacks labels, which \`kubectl label\` can add`)
-  }
-  const zone = node.labels[zoneLabel]
+  await changeMachines(cluster, withNode(cluster.config, cluster, node))
   const lines = [`added ${name}${zone === undefined ? '' : ` in zone ${zone}`}; it is ready`]
   if (keptVolumes !== undefined) lines.push(`it has the volumes of the earlier ${name}, in`, `  ${keptVolumes}`)
   return { name, done: lines.join('\n'), keptVolumes }
+}
+
+/** Needs no API, and does not wait for the kubelet. A generated name is one that the cluster has never used. */
+export async function startNodeMachine(cluster: ChangeableCluster, request: NodeRequest): Promise<string> {
+  const node = planAddedNode(cluster, request, cluster.nodeChanges.rangeOwners)
+  await changeMachines(cluster, withNode(cluster.config, cluster, node), { waits: false })
+  return node.name
+}
+
+/** Leaves the node's objects in the API. */
+export async function stopNodeMachine(cluster: ChangeableCluster, name: string): Promise<void> {
+  if (!runsNode(cluster, name)) throw noSuchNode(name)
+  await changeMachines(cluster, withoutNode(cluster.config, cluster, name))
 }
 
 export async function removeNode(
   cluster: ChangeableCluster,
   { name }: { readonly name: string }
 ): Promise<NodeChanged> {
-  const { config, nodeChanges } = cluster
-  if (!runningNodes(cluster).includes(name)) throw noSuchNode(name)
+  if (!runsNode(cluster, name)) throw noSuchNode(name)
   const path = `${nodesPath}/${name}`
   requireSuccess(await callApi(cluster, 'PATCH', path, { spec: { unschedulable: true } }), `${name} was not removed`)
-  await changeMachines(cluster, withoutNode(config, nodeChanges, name))
+  await stopNodeMachine(cluster, name)
   requireSuccess(
     await callApi(cluster, 'DELETE', path),
     `${name} has stopped, but its Node remains: run \`kubectl delete node ${name}\``
@@ -100,62 +95,54 @@ export async function removeNode(
   return { name, done: lines.join('\n'), keptVolumes }
 }
 
-const runningNodes = ({ config, nodeChanges, member }: ChangeableCluster): string[] =>
-  nodeIndexes(config, nodeChanges).map(index => workerMachineName(index, member))
+const runsNode = ({ topology }: ChangeableCluster, name: string): boolean =>
+  topology.machines.some(machine => machine.name === name && machine.pool !== undefined)
 
 export const noSuchNode = (name: string): Error =>
   new Error(`this cluster runs no node ${JSON.stringify(name)}: \`kabuki status\` lists its machines`)
+
+function planAddedNode(cluster: ChangeableCluster, request: NodeRequest, avoided: readonly string[]): NodeSpec {
+  if (cluster.nodeChanges.added.length >= addedNodesMax)
+    throw new Error(`at most ${addedNodesMax} nodes can be added: for more, start the cluster with --nodes or --pool`)
+  const node = planNode(cluster.config, cluster, request, avoided)
+  if (cluster.topology.machines.some(({ name }) => name === node.name))
+    throw new Error(`${node.name} is the machine of a controller: give the node another name`)
+  return node
+}
 
 /**
  * A generated name avoids Node objects left over from an earlier start, because the new kubelet would adopt such a Node
  * unchanged.
  */
-async function chooseNodeName(cluster: ChangeableCluster, requested: string | undefined): Promise<string> {
-  const { config, member } = cluster
-  const max = nodesMax[config.runtime]
-  if (requested !== undefined && !(workerIndex(String(requested)) < max && memberOf(requested) === member))
-    throw new Error(
-      `${JSON.stringify(requested)} is not a valid node name: use ${workerMachineName(0, member)} to ${workerMachineName(max - 1, member)}`
-    )
-  const running = runningNodes(cluster)
-  if (requested !== undefined && running.includes(requested)) throw new Error(`${requested} already exists`)
-  if (requested !== undefined) return requested
+async function nodeObjectNames(cluster: ChangeableCluster): Promise<string[]> {
   const { items = [] } = requireSuccess(await callApi<ListResponse>(cluster, 'GET', nodesPath), 'no node was added')
-  const name = nextNodeName(config, [...running, ...items.map(({ metadata }) => metadata.name)], member)
-  if (name === undefined) throw new Error(`there are addresses for ${max} nodes, and all are taken`)
-  return name
+  return items.map(({ metadata }) => metadata.name)
 }
 
-/**
- * Lets the API validate the labels, taints and capacity in a dry run, which also returns the quantities in canonical
- * form.
- */
-async function validateNode(
-  cluster: ChangeableCluster,
-  name: string,
-  { labels = {}, taints = [], zone, capacity = {} }: NodeOptions
-): Promise<AddedNode> {
-  const { zones, runtime } = cluster.config
-  const labelled = labels[zoneLabel]
+function requestedZoneOf({ zone, labels }: NodeOptions): string | undefined {
+  const labelled = labels?.[zoneLabel]
   if (zone !== undefined && labelled !== undefined && zone !== labelled)
     throw new Error(`the zone is ${zone}, but the label ${zoneLabel} says ${labelled}: give one of them`)
-  const nodeZone = zone ?? labelled ?? zones[workerIndex(name) % zones.length]
-  const metadata = { name, labels: nodeZone === undefined ? labels : { ...labels, [zoneLabel]: nodeZone } }
-  const node = { apiVersion: 'v1', kind: 'Node', metadata, spec: { taints }, status: { capacity } }
-  const dryRun = await callApi<{ status: Pick<AddedNode, 'capacity'> }>(
-    cluster,
-    'POST',
-    `${nodesPath}?dryRun=All&fieldValidation=Strict`,
-    node
-  )
+  return zone ?? labelled
+}
+
+/** Adds the options' labels, taints and capacity to the node, after the API has validated them in a dry run. */
+async function validateNode(cluster: ChangeableCluster, planned: NodeSpec, options: NodeOptions): Promise<NodeSpec> {
+  const { name } = planned
+  const { capacity = {} } = options
+  const labels = { ...planned.labels, ...options.labels }
+  const taints = planned.taints.concat(options.taints ?? [])
+  const object = { apiVersion: 'v1', kind: 'Node', metadata: { name, labels }, spec: { taints }, status: { capacity } }
+  const dryRun = await callApi(cluster, 'POST', `${nodesPath}?dryRun=All&fieldValidation=Strict`, object)
   if (dryRun.body.message?.includes('quantities must match') === true)
     throw new Error(`quantities must look like 2, 500m or 4Gi, but got: ${Object.values(capacity).join(', ')}`)
   if (dryRun.status === 409)
     throw new Error(`there is a Node ${name} without a machine: \`kubectl delete node ${name}\` first`)
-  const quantities = requireSuccess(dryRun, 'no node was added').status?.capacity ?? {}
-  if (runtime !== 'simulated' && quantities.pods !== undefined && !(Number(quantities.pods) <= podsMax))
-    throw new Error(`a node has addresses for ${podsMax} pods, not for ${quantities.pods}`)
-  return { name, labels: metadata.labels, taints, capacity: quantities }
+  requireSuccess(dryRun, 'no node was added')
+  const node = withResources({ ...planned, labels, taints }, { capacity })
+  const error = nodeResourcesError(cluster.config, node)
+  if (error !== undefined) throw new Error(error)
+  return node
 }
 
 /**

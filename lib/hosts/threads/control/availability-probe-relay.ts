@@ -3,7 +3,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ProberArgs, ProberProtocol } from '../../../../actors/catalog.js'
-import { proberArgsOf } from '../../../kubernetes/topology/index.js'
+import { podPrefixesOf, proberArgsOf } from '../../../kubernetes/topology/index.js'
 import type { Outcome, Ref } from '../../../runtime/actor/index.js'
 import {
   type CallerNode,
@@ -28,7 +28,8 @@ export async function probeService(cluster: ClusterWithFaults, probe: Probe): Pr
     throw new Error(
       'this cluster has no node that runs containers, so nothing can call or serve a Service: use another runtime, or --sim'
     )
-  const nodeNames = Object.keys(args.podPrefixes)
+  const podPrefixes = podPrefixesOf(topology.machines)
+  const nodeNames = [...podPrefixes.keys()]
   const waitMs = (probe.timeoutMs ?? probeTimeoutMs) + actorStartMs
   if (probe.command !== undefined) {
     await ensureProber(cluster, args, {})
@@ -45,8 +46,9 @@ export async function probeService(cluster: ClusterWithFaults, probe: Probe): Pr
   if (typeof caller === 'string') return failedCall(caller)
   const { node } = caller
   if (probe.node === undefined) lastCallers.set(runtime, node)
-  await ensureProber(cluster, args, { node })
-  return withCaller(probe, unwrapReply(await runtime.call(prober, waitMs, 'callService', { probe, node })), caller)
+  const podPrefix = podPrefixes.get(node) ?? ''
+  await ensureProber(cluster, args, { podPrefix })
+  return withCaller(probe, unwrapReply(await runtime.call(prober, waitMs, 'callService', { probe, podPrefix })), caller)
 }
 
 const isRunning = ({ runtime: { where } }: ClusterWithFaults, address: string): boolean =>
@@ -69,7 +71,7 @@ function unwrapReply(outcome: Outcome<ProbeCallResult>): ProbeCallResult {
 async function ensureProber(
   cluster: ClusterWithFaults,
   args: ProberArgs,
-  client: { readonly node?: string }
+  client: { readonly podPrefix?: string }
 ): Promise<void> {
   const { runtime } = cluster
   for (

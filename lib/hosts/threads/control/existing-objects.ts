@@ -4,8 +4,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { tryParseTarget } from '../../../faults/index.js'
 import type { CustomResourceDefinition } from '../../../kubernetes/kinds/index.js'
-import { type KindNames, names } from '../../../kubernetes/names/index.js'
+import { type KindNames, names, zoneLabel } from '../../../kubernetes/names/index.js'
 import { type ApiObject, formatHistoryKind } from '../../../kubernetes/object/index.js'
+import type { MachineSpec } from '../../../kubernetes/topology/index.js'
 import { parseKindAndName, parseObjectName, type Question } from '../../../observability/history/why/index.js'
 import { matchesGlob } from '../../../runtime/std/index.js'
 import type { ClusterActors } from '../read-only-cluster-views.js'
@@ -14,7 +15,6 @@ import { callApi } from '../root-api-client.js'
 type ServedKind = Pick<KindNames, 'group' | 'version' | 'kind' | 'plural' | 'shortNames' | 'namespaced'>
 
 const timeoutMs = 3_000
-const zoneLabel = 'topology.kubernetes.io/zone'
 
 async function get<T>(cluster: ClusterActors, path: string): Promise<T | undefined> {
   const response = await Promise.race([callApi(cluster, 'GET', path), sleep(timeoutMs, undefined, { ref: false })])
@@ -66,6 +66,10 @@ export async function findExistingTargets(cluster: ClusterActors, question: Ques
 }
 
 async function findMatches(cluster: ClusterActors, target: string, namespace: string): Promise<string[]> {
+  if (target.startsWith('pool/')) {
+    const isInPool = ({ pool }: MachineSpec) => pool !== undefined && matchesGlob(target, `pool/${pool}`)
+    return cluster.topology.machines.filter(isInPool).map(({ name }) => name)
+  }
   if (target.startsWith('zone/')) {
     const nodes = await list(cluster, `/api/v1/nodes?labelSelector=${zoneLabel}`)
     const isInZone = ({ metadata }: ApiObject) => matchesGlob(target, `zone/${metadata.labels?.[zoneLabel]}`)

@@ -1,7 +1,6 @@
 // Handles `kabuki member keys`, `list` and `remove`.
 
-import { memberOf } from '../../../kubernetes/names/index.js'
-import { workerIndex } from '../../../kubernetes/topology/index.js'
+import { isKabukiNodeName, memberOf } from '../../../kubernetes/names/index.js'
 import type { Membership } from '../members/membership.js'
 import type { ClusterInfo } from '../read-only-cluster-views.js'
 import { callApi, requireSuccess } from '../root-api-client.js'
@@ -30,7 +29,7 @@ export async function removeMember(
     const { items = [] } = requireSuccess(await callApi<ListResponse>(cluster, 'GET', '/api/v1/nodes'), errorPrefix)
     const names = items
       .map(({ metadata }) => metadata.name)
-      .filter(name => memberOf(name) === number && workerIndex(name) >= 0)
+      .filter(name => memberOf(name) === number && isKabukiNodeName(name))
     nodes = names.length
     const deleteEach = async (): Promise<void> => {
       for (let name = names.pop(); name !== undefined; name = names.pop()) {

@@ -4,6 +4,7 @@ import type { TopologyQuery } from '../../../faults/index.js'
 import type { ControlRequest } from '../../../io/control/node/index.js'
 import type { KabukiApiRequest } from '../../../kubernetes/apiserver/index.js'
 import type { NewController } from '../../../kubernetes/topology/index.js'
+import { listPools, type NodeRequest } from '../../../kubernetes/topology/index.js'
 import type { Question } from '../../../observability/history/why/index.js'
 import type { StoreOperation } from '../../../store/operations/index.js'
 import type { ClientBatch } from '../../../tools/chaos/clients/index.js'
@@ -222,6 +223,16 @@ function handleMachineRequest(cluster: ControlledCluster, method: string, params
     case 'removeNode':
       return cluster.enqueueChange(async () =>
         (await import('./add-remove-nodes.js')).removeNode(cluster, params as { readonly name: string })
+      )
+    case 'pools':
+      return listPools(cluster.config, cluster)
+    case 'startNodeMachine':
+      return cluster.enqueueChange(async () =>
+        (await import('./add-remove-nodes.js')).startNodeMachine(cluster, params as NodeRequest)
+      )
+    case 'stopNodeMachine':
+      return cluster.enqueueChange(async () =>
+        (await import('./add-remove-nodes.js')).stopNodeMachine(cluster, (params as { readonly name: string }).name)
       )
     case 'drainNode':
       return cluster.enqueueChange(async () => (await import('./drain.js')).drainNode(cluster, params as DrainParams))

@@ -8,6 +8,7 @@ import {
   clusterSupervisor,
   type MachineSpec,
   type NodeChanges,
+  planChildChanges,
   supervisorSpec
 } from '../../../kubernetes/topology/index.js'
 import { machineOf, type Ref } from '../../../runtime/actor/index.js'
@@ -28,14 +29,18 @@ const readyMsMax = 30_000
 const clusterSupervisorRef = clusterSupervisor as Ref<SupervisorProtocol>
 
 /**
- * Resolves when the removed nodes have stopped and the added nodes are ready. A node whose arguments changed is removed
- * and added again.
+ * Resolves when the removed nodes have stopped and the added nodes are ready, or have only started if `waits` is false.
+ * A node whose arguments changed is removed and added again.
  */
-export async function changeMachines(cluster: ChangeableCluster, nodes: NodeChanges): Promise<void> {
+export async function changeMachines(
+  cluster: ChangeableCluster,
+  nodes: NodeChanges,
+  { waits = true } = {}
+): Promise<void> {
   const before = new Map(cluster.topology.machines.map(machine => [machine.name, machine]))
   const topology = cluster.updateTopology(nodes)
   const after = new Map(topology.machines.map(machine => [machine.name, machine]))
-  const isNode = ({ children }: MachineSpec): boolean => children.some(({ actor }) => actor === 'kubelet')
+  const isNode = ({ pool }: MachineSpec): boolean => pool !== undefined
   const differing = (machines: typeof before, others: typeof before): MachineSpec[] =>
     [...machines.values()].filter(machine => !isDeepStrictEqual(machine, others.get(machine.name)))
   for (const { name } of differing(before, after).filter(isNode)) {
@@ -44,10 +49,14 @@ export async function changeMachines(cluster: ChangeableCluster, nodes: NodeChan
   }
   // Switch the topology only now, because healing the faults on a removed machine needs the old one.
   cluster.topology = topology
+  await cluster.runtime.kernel?.set({ machines: topology.machineRanges })
   const changed = differing(after, before)
   for (const machine of changed)
     if (!isNode(machine)) await updateMachine(cluster, before.get(machine.name) as MachineSpec, machine)
-  for (const machine of changed.filter(isNode)) await startNode(cluster, machine)
+  for (const machine of changed.filter(isNode)) {
+    await startNode(cluster, machine)
+    if (waits) await awaitReady(cluster, machine)
+  }
 }
 
 /**
@@ -68,37 +77,31 @@ export async function updateComponentArgs(cluster: ChangeableCluster): Promise<v
   }
 }
 
-/**
- * Updates the components whose arguments depend on the set of nodes. On-demand components are skipped, because the
- * dashboard discovers the nodes itself.
- */
+/** Updates the components whose arguments depend on the set of nodes. */
 async function updateMachine({ runtime }: ChangeableCluster, before: MachineSpec, after: MachineSpec): Promise<void> {
   const supervisor = `root/${after.name}` as Ref<SupervisorProtocol>
-  for (const { address } of before.children)
-    if (!after.children.some(child => child.address === address))
-      await runtime.call(supervisor, callTimeoutMs, 'drop', { address })
-  for (const child of after.children) {
-    const old = before.children.find(({ address }) => address === child.address)
-    if (old === undefined) await runtime.call(supervisor, callTimeoutMs, 'add', child)
-    else if (child.onDemand !== true && !isDeepStrictEqual(old.args, child.args))
-      await runtime.call(supervisor, callTimeoutMs, 'revise', child)
-  }
+  for (const { type, child } of planChildChanges(before, after))
+    await runtime.call(supervisor, callTimeoutMs, type, child)
 }
 
 async function startNode(cluster: ChangeableCluster, machine: MachineSpec): Promise<void> {
-  const { runtime } = cluster
+  const { runtime, loadedFaults } = cluster
   await runtime.call(clusterSupervisorRef, callTimeoutMs, 'add', supervisorSpec(machine))
+  await runtime.call(`root/${machine.name}` as Ref<SupervisorProtocol>, callTimeoutMs, 'children')
+  // Apply the active pod faults only now that the node's supervisor is running to receive them.
+  loadedFaults?.host.setPodFaults(loadedFaults.injector.conditions.pods)
+}
+
+async function awaitReady(cluster: ChangeableCluster, { name }: MachineSpec): Promise<void> {
   const untilMs = performance.now() + readyMsMax
-  while (runtime.facts.of(`${machine.name}/kubelet`)?.ready !== true) {
+  while (cluster.runtime.facts.of(`${name}/kubelet`)?.ready !== true) {
     if (cluster.isStopping || performance.now() > untilMs)
       throw errorWithCode(
-        `${machine.name} was added, but is not ready after ${readyMsMax / 1000} s: run \`kabuki status\` to see why`,
+        `${name} was added, but is not ready after ${readyMsMax / 1000} s: run \`kabuki status\` to see why`,
         waitTimeoutCode
       )
     await sleep(pollIntervalMs)
   }
-  // Apply the active pod faults only now that the node's supervisor is running to receive them.
-  cluster.loadedFaults?.host.setPodFaults(cluster.loadedFaults.injector.conditions.pods)
 }
 
 /**

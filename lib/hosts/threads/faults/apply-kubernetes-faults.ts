@@ -79,7 +79,7 @@ export class ClusterFaultHost extends ThreadsHost {
   }
 
   protected override async checkAction(act: HostAction): Promise<void> {
-    if (act.act === 'terminate' && this.#planOf(act.machine)?.zone === undefined)
+    if (act.act === 'terminate' && this.#planOf(act.machine)?.isCloudInstance !== true)
       throw new Error(`no cloud runs ${act.machine}: start the cluster with --zones`)
     // The target need not be running yet, because a controller that has not started is started just before the fault.
     if (act.act === 'kill' || act.act === 'pause')

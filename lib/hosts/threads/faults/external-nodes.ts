@@ -2,13 +2,14 @@
 // cut off and can be healed even while the API is down or its Node is deleted.
 
 import type { FaultTopology } from '../../../faults/index.js'
-import { isKabukiNodeName, memberOf } from '../../../kubernetes/names/index.js'
+import { hasBuiltInKubelet, isKabukiNodeName, memberOf } from '../../../kubernetes/names/index.js'
 
 export interface Node {
   readonly metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> }
   readonly spec?: { readonly podCIDRs?: readonly string[] }
   readonly status?: {
     readonly addresses?: readonly { readonly type: string; readonly address: string }[]
+    readonly nodeInfo?: { readonly osImage?: string }
     readonly daemonEndpoints?: { readonly kubeletEndpoint?: { readonly Port: number } }
   }
 }
@@ -30,10 +31,10 @@ export class ExternalNodes {
    * in this process.
    */
   all(machine: string): NonNullable<FaultTopology['externalNodes']> {
-    const names = [...this.#nodes.keys()].filter(
-      name => !isKabukiNodeName(name) || memberOf(name) !== memberOf(machine)
+    const external = [...this.#nodes].filter(
+      ([name, node]) => !hasBuiltInKubelet(node) || memberOf(name) !== memberOf(machine)
     )
-    return names.map(name => ({ name, isOfKabuki: isKabukiNodeName(name) }))
+    return external.map(([name]) => ({ name, isOfKabuki: isKabukiNodeName(name) }))
   }
 
   /**

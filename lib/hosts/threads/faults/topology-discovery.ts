@@ -18,7 +18,7 @@ import type { ComponentFaults, Targets } from '../../../faults/threads/index.js'
 import type { ApiRef } from '../../../kubernetes/client/index.js'
 import { type Leadership, leaderFlagsOf, leadershipOf } from '../../../kubernetes/health/index.js'
 import type { Pod } from '../../../kubernetes/kinds/index.js'
-import { dnsActor } from '../../../kubernetes/names/index.js'
+import { dnsActor, zoneLabel } from '../../../kubernetes/names/index.js'
 import { clusterSupervisor, rootSupervisor } from '../../../kubernetes/topology/index.js'
 import { machineOf, type Ref } from '../../../runtime/actor/index.js'
 import { hasSignals } from '../../../runtime/platform/index.js'
@@ -30,7 +30,6 @@ import { bypassesOf } from './pod-traffic-faults.js'
 
 const managerActor = 'controller-manager'
 const leaderElectedActors = ['store', 'scheduler', managerActor]
-const zoneLabel = 'topology.kubernetes.io/zone'
 const requestTimeoutMs = 1_000
 const listTimeoutMs = 3_000
 const startTimeoutMs = 3_000
@@ -64,11 +63,14 @@ export class TopologyDiscovery {
     const zones = new Map(this.#cluster.topology.machines.map(({ name, zone }) => [name, zone]))
     for (const { metadata } of typeof nodes === 'string' ? [] : (nodes as Node[]))
       zones.set(metadata.name, metadata.labels?.[zoneLabel] ?? zones.get(metadata.name))
+    const pools = new Map(this.#cluster.topology.machines.map(({ name, pool }) => [name, pool]))
     const machines = this.#targets.machines().map(name => {
+      const pool = pools.get(name)
       const zone = zones.get(name)
       return {
         name,
         isNode: kubelets.has(name),
+        ...(pool !== undefined && { pool }),
         ...(zone !== undefined && { zone }),
         ...(this.#isGone(name) && { isGone: true })
       }

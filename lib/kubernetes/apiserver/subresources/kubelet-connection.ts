@@ -12,7 +12,7 @@ import { endToEndHeaders, type OutgoingHeaders, type TlsTrust } from '../../../i
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { ipScopeOf, joinHostPort, parseIp } from '../../../runtime/std/index.js'
 import type { Node } from '../../kinds/index.js'
-import { isKabukiNodeName, memberOf } from '../../names/index.js'
+import { hasBuiltInKubelet, isKabukiNodeName, memberOf } from '../../names/index.js'
 import { errors } from '../../object/index.js'
 import { type EgressContext, type KubeletAccess, kubeletServerName } from '../remote/https-client.js'
 import { getCachedCoreObject } from '../remote/service-endpoints.js'
@@ -31,10 +31,16 @@ const responseTimeoutMs = 30_000
  * Returns whether the node's kubelet can be reached only over HTTPS. A simulated world has no certificates, and
  * therefore no such nodes.
  */
-export const isExternalNode = (
-  { ctx, kubeletClient }: Pick<EgressContext, 'ctx' | 'kubeletClient'>,
-  name: string
-): boolean => kubeletClient !== undefined && !(isKabukiNodeName(name) && memberOf(name) === memberOf(ctx.self))
+export const isExternalNode = (egress: EgressContext, name: string): boolean =>
+  egress.kubeletClient !== undefined && !(isBuiltInNode(egress, name) && memberOf(name) === memberOf(egress.ctx.self))
+
+/** Returns whether a kabuki process runs the node. If other machines can join, only its name is trusted. */
+export function isBuiltInNode(egress: EgressContext, name: string): boolean {
+  if (isKabukiNodeName(name)) return true
+  if (egress.kubeletClient?.isAdvertised === true) return false
+  const node = getCachedCoreObject<Node>(egress, 'nodes', '', name)
+  return node !== undefined && hasBuiltInKubelet(node)
+}
 
 /**
  * Returns the route to a node's kubelet. Throws an API error if the node has no kubelet server or reports a disallowed
@@ -57,7 +63,9 @@ export function kubeletRouteOf(egress: EgressContext, name: string): Omit<RelayR
     throw errors.serviceUnavailable(`node ${name} ${problem}: start its kubelet with --node-ip`)
   // Addresses of the host machine are allowed, because a kubelet may run on it too.
   const destination = { scheme: 'https', address, port, allowsHost: true } as const
-  return kubeletClient === undefined ? destination : { ...destination, trust: trustOf(kubeletClient, name, address) }
+  return kubeletClient === undefined
+    ? destination
+    : { ...destination, trust: trustOf(kubeletClient, name, address, isBuiltInNode(egress, name)) }
 }
 
 /**
@@ -76,9 +84,14 @@ function validateNodeAddress(address: string, allowsLoopback: boolean): string |
  * kabuki's own nodes present one shared certificate. If no other machine can join, a user's kubelet on 127.0.0.1 may
  * present it too.
  */
-function trustOf({ caPem, certPem, keyPem, isAdvertised }: KubeletAccess, name: string, address: string): TlsTrust {
+function trustOf(
+  { caPem, certPem, keyPem, isAdvertised }: KubeletAccess,
+  name: string,
+  address: string,
+  isBuiltIn: boolean
+): TlsTrust {
   const client = { certPem, keyPem }
-  if (isKabukiNodeName(name)) return { serverName: kubeletServerName, commonNames: [kubeletServerName], caPem, client }
+  if (isBuiltIn) return { serverName: kubeletServerName, commonNames: [kubeletServerName], caPem, client }
   return {
     serverName: address,
     commonNames: [`system:node:${name}`, ...(isAdvertised === true ? [] : [kubeletServerName])],

@@ -4,7 +4,6 @@
 import type { RequestedStreams } from '../../../io/http/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Pod } from '../../kinds/index.js'
-import { isKabukiNodeName } from '../../names/index.js'
 import { errors } from '../../object/index.js'
 import { isUpgrade } from '../request/content-negotiation.js'
 import type { IncomingRequest } from '../request/incoming-request.js'
@@ -12,7 +11,7 @@ import { type Query, queryFlag } from '../request/request-info.js'
 import type { ResourceCall } from '../request/resource-request-and-response.js'
 import { getEntry } from '../verbs/get-entry.js'
 import type { Registry } from '../verbs/handler-dependencies.js'
-import { kubeletRouteOf, type RelayRoute } from './kubelet-connection.js'
+import { isBuiltInNode, kubeletRouteOf, type RelayRoute } from './kubelet-connection.js'
 import { resolveContainerName } from './log-options.js'
 import { findStubbedExec, type StubbedExec } from './stubbed-exec.js'
 
@@ -49,7 +48,7 @@ export function* resolveStreamRoute(
   const path = `/${isPortForward ? 'portForward' : target.subresource}/${target.namespace}/${target.name}${container && `/${container}`}`
   const route = { ...kubelet, path: text === '' ? path : `${path}?${text}` }
   // kabuki's kubelets support all streaming protocols, so they need no translation.
-  return isKabukiNodeName(nodeName)
+  return isBuiltInNode(registry, nodeName)
     ? route
     : { ...route, translates: isPortForward ? 'ports' : requestedStreams(query) }
 }

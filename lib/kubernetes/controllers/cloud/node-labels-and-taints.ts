@@ -5,8 +5,8 @@ import { uninitializedTaint } from '../../names/index.js'
 
 const shutdownTaint: Taint = { key: 'node.cloudprovider.kubernetes.io/shutdown', effect: 'NoSchedule' }
 
-const region = 'local'
-const instanceType = 'loopback'
+const regionDefault = 'local'
+const instanceTypeDefault = 'loopback'
 
 export type Taints = readonly Taint[]
 
@@ -20,6 +20,9 @@ export function planNodeInitialization(
   node: Node,
   zone: string
 ): { readonly labels: Readonly<Record<string, string>>; readonly spec: object } {
+  // A pool's labels can say what its instances are.
+  const instanceType = node.metadata.labels?.['node.kubernetes.io/instance-type'] ?? instanceTypeDefault
+  const region = node.metadata.labels?.['topology.kubernetes.io/region'] ?? regionDefault
   const labels = {
     'node.kubernetes.io/instance-type': instanceType,
     'beta.kubernetes.io/instance-type': instanceType,

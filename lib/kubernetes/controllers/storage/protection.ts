@@ -8,6 +8,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Hold, isNotFound, nameInSentence, type Resource, resources } from '../../client/index.js'
 import type { PersistentVolume, PersistentVolumeClaim, Pod, VolumeAttributesClass } from '../../kinds/index.js'
+import { isKabukiNodeName } from '../../names/index.js'
 import { isBeingDeleted } from '../../object/index.js'
 import { controllerRoleRules, rule } from '../../roles/index.js'
 import { claimNamesOf, deletionAnnotationOf, isReleasedForDeletion, localVolumeOf } from '../../volumes/index.js'
@@ -116,6 +117,7 @@ class StorageProtectionController {
     const local = localVolumeOf(cached)
     const isProtected = cached.metadata.finalizers?.includes(volumeFinalizer) === true
     if (local === undefined || !isProtected || !isReleasedForDeletion(cached)) return true
+    if (this.#scope.options.isAdvertised === true && !isKabukiNodeName(local.node)) return true
     // The cache may have missed a change of the policy, or a restore.
     const { client } = this.#scope
     const current = yield* client.get(resources.persistentVolumes, { name: cached.metadata.name ?? '' })

@@ -16,7 +16,6 @@ import type {
   VolumeFiles
 } from '../container-runtime-interface.js'
 import { containersOf, isSidecar } from '../container-state-snapshot.js'
-import { capacityDefault } from '../node/build-node-status-and-lease.js'
 import type { ContainerAllocateResponse } from '../plugins/device-plugins/messages.js'
 import { formatPod, type PodHost } from '../pod-worker-dependencies.js'
 import { imageFiles } from '../volumes/image-volume.js'
@@ -97,11 +96,7 @@ export function containerConfig(
     mayEscalate: container.securityContext?.allowPrivilegeEscalation !== false,
     limits: limitsOf(container),
     resources: resourcesOf(pod, container),
-    oomScore: oomScore(
-      pod,
-      container,
-      unitValue(quantity(host.facts.capacity.memory ?? capacityDefault.memory ?? '0'))
-    ),
+    oomScore: oomScore(pod, container, unitValue(quantity(host.facts.capacity.memory ?? '0'))),
     isPrivileged: container.securityContext?.privileged === true,
     ...(spec.hostUsers === false && { hasOwnUsers: true }),
     ...(processVisibility !== undefined && { sight: processVisibility }),

@@ -64,7 +64,7 @@ export const downwardApiContext = ({ facts }: PodHost, podIp: string): DownwardA
   hostIp: facts.hostIp,
   podIp,
   twinPrefix: facts.secondaryPrefix,
-  allocatable: facts.capacity
+  allocatable: { ...facts.capacity, ...facts.allocatable }
 })
 
 /** Returns undefined if the token request fails. */

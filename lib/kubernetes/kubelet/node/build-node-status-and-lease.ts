@@ -1,7 +1,7 @@
 // Pure functions that build the Node object that a kubelet registers, its status and its Lease.
 
 import type { Lease, Node, NodeStatus, ResourceList } from '../../kinds/index.js'
-import { providedNodeIpAnnotation, uninitializedTaint } from '../../names/index.js'
+import { builtInOsImage, providedNodeIpAnnotation, uninitializedTaint } from '../../names/index.js'
 import { withSecondaryAddress } from '../../network/index.js'
 import { type Condition, findCondition, formatMicroTime, formatTime } from '../../object/index.js'
 import type { RuntimeStatus } from '../container-runtime-interface.js'
@@ -23,6 +23,8 @@ export interface KubeletNodeConfig {
   readonly version: string // For example `v1.34.0-kabuki`.
   readonly port?: number // The port of the kubelet's HTTPS server.
   readonly capacity: ResourceList
+  /** What pods may request. A resource that it does not name is allocatable in full. */
+  readonly allocatable?: ResourceList | undefined
   readonly labels: Readonly<Record<string, string>>
   readonly taints: readonly { readonly key: string; readonly value?: string; readonly effect: string }[]
   readonly runtime: string // For example `kabuki-stand-in://0.1.0`.
@@ -35,16 +37,6 @@ export interface KubeletNodeConfig {
   readonly declaredFeatures?: readonly string[]
   readonly isInUserNamespace?: boolean
   readonly ids: { readonly machine: string; readonly system: string; readonly boot: string }
-}
-
-/** The capacity that a worker node reports by default. */
-export const capacityDefault: ResourceList = {
-  cpu: '8',
-  memory: '16Gi',
-  'ephemeral-storage': '100Gi',
-  'hugepages-1Gi': '0',
-  'hugepages-2Mi': '0',
-  pods: '110'
 }
 
 export const leaseDurationSeconds = 40
@@ -76,14 +68,20 @@ export const podRanges = ({ podCidrs }: KubeletNodeConfig): { podCIDR: string; p
   podCIDRs: [...podCidrs]
 })
 
-export function nodeLabels({ name, labels, machine }: KubeletNodeConfig): Record<string, string> {
-  const architecture = machine?.architecture ?? 'amd64'
+const architectureOf = ({ machine, labels }: KubeletNodeConfig): string =>
+  machine?.architecture ?? labels['kubernetes.io/arch'] ?? 'amd64'
+const operatingSystemOf = ({ labels }: KubeletNodeConfig): string => labels['kubernetes.io/os'] ?? 'linux'
+
+export function nodeLabels(config: KubeletNodeConfig): Record<string, string> {
+  const { name, labels } = config
+  const architecture = architectureOf(config)
+  const operatingSystem = operatingSystemOf(config)
   return {
     'beta.kubernetes.io/arch': architecture,
-    'beta.kubernetes.io/os': 'linux',
+    'beta.kubernetes.io/os': operatingSystem,
     'kubernetes.io/arch': architecture,
     'kubernetes.io/hostname': name,
-    'kubernetes.io/os': 'linux',
+    'kubernetes.io/os': operatingSystem,
     ...labels
   }
 }
@@ -100,7 +98,7 @@ export function nodeStatus(
       ...withSecondaryAddress(config.hostIp, config.secondaryPrefix).map(address => ({ address, type: 'InternalIP' })),
       { address: config.name, type: 'Hostname' }
     ],
-    allocatable: { ...capacity },
+    allocatable: { ...capacity, ...config.allocatable },
     capacity,
     conditions: nodeConditions(old?.conditions ?? [], nowMs, problems),
     ...(config.declaredFeatures && { declaredFeatures: [...config.declaredFeatures] }),
@@ -108,15 +106,15 @@ export function nodeStatus(
     runtimeHandlers: runtimeHandlerStatuses(annotations, config.hasRunc === true),
     daemonEndpoints: { kubeletEndpoint: { Port: config.port ?? 0 } },
     nodeInfo: {
-      architecture: config.machine?.architecture ?? 'amd64',
+      architecture: architectureOf(config),
       bootID: config.ids.boot,
       containerRuntimeVersion: config.runtime,
       kernelVersion: config.machine?.kernelVersion ?? 'kabuki',
       kubeProxyVersion: '',
       kubeletVersion: config.version,
       machineID: config.ids.machine,
-      operatingSystem: 'linux',
-      osImage: 'kabuki',
+      operatingSystem: operatingSystemOf(config),
+      osImage: builtInOsImage,
       ...(config.isInUserNamespace !== undefined && { runningInUserNamespace: config.isInUserNamespace }),
       systemUUID: config.ids.system
     }

@@ -4,8 +4,9 @@
 import { familyOf } from '../../../runtime/std/index.js'
 import { type GateConfig, gatesOf } from '../../feature-gates/index.js'
 import type { ResourceList } from '../../kinds/index.js'
+import { nodeCapacityDefault } from '../../names/index.js'
 import { nodeAddressIn } from '../../network/index.js'
-import { capacityDefault, type KubeletNodeConfig } from './build-node-status-and-lease.js'
+import type { KubeletNodeConfig } from './build-node-status-and-lease.js'
 
 export interface NodeArgs {
   readonly node: string
@@ -30,6 +31,7 @@ export interface NodeArgs {
   readonly taints?: KubeletNodeConfig['taints']
   readonly isOfCloud?: boolean
   readonly capacity?: ResourceList
+  readonly allocatable?: ResourceList
   readonly gates?: GateConfig
 }
 
@@ -66,7 +68,8 @@ export function resolveNodeConfig(
     podCidrs: [podPrefix, secondaryPrefix ?? []].flat().map(podCidrOf),
     ...kubelet,
     version: `v${kubelet.version}.0-kabuki`,
-    capacity: { ...capacityDefault, ...args.capacity },
+    capacity: { ...nodeCapacityDefault, ...args.capacity },
+    ...(args.allocatable !== undefined && { allocatable: args.allocatable }),
     labels: args.labels ?? {},
     taints: args.taints ?? [],
     hasCloudProvider: args.isOfCloud === true,

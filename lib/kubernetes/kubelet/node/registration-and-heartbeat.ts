@@ -26,6 +26,7 @@ import {
   resources
 } from '../../client/index.js'
 import type { Node } from '../../kinds/index.js'
+import { isRestrictedNodeLabel } from '../../names/index.js'
 import { findCondition, formatMicroTime } from '../../object/index.js'
 import type { ContainerRuntime } from '../container-runtime-interface.js'
 import type { NodePressure, NodeProblem } from '../eviction/node-pressure.js'
@@ -221,7 +222,8 @@ export class NodeAgent {
       })
       return undefined
     }
-    const patch = { metadata: { labels: nodeLabels(facts) }, spec: podRanges(facts) }
+    const labels = Object.entries(nodeLabels(facts)).filter(([key]) => !isRestrictedNodeLabel(key))
+    const patch = { metadata: { labels: Object.fromEntries(labels) }, spec: podRanges(facts) }
     const found = yield* this.#client.get(resources.nodes, { name: facts.name })
     if (!found.ok) return undefined
     // A podCIDR, once set, does not change.

@@ -5,10 +5,11 @@ import type { ControllerOptions } from '../../controllers/index.js'
 import { withGateDefaults } from '../../feature-gates/index.js'
 import { managerFlags, pickManagerFlags } from '../../manager-flags/index.js'
 import { balancerPrefixes, realNodesMax } from '../../network/index.js'
-import { localApiserverFirst, refTo, upTo } from '../actor-addresses.js'
+import { localApiserverFirst, refTo } from '../actor-addresses.js'
 import { type ClusterConfig, isSharedCluster } from '../cluster-config.js'
 import { leaderElectionTimingOf } from '../leader-election.js'
-import { hasNodes, hasPodNetwork, workerMachineName } from '../nodes.js'
+import { hasNodes, hasPodNetwork } from '../nodes.js'
+import { configuredNodes, hasCloud } from '../pools.js'
 import type { ClusterEnvironment } from '../settings-provided-by-host.js'
 import { timingOf } from '../timing.js'
 
@@ -20,8 +21,8 @@ const nodeTiming = ({ nodeGraceMs }: ClusterConfig): Partial<ControllerOptions> 
   nodeMonitorPeriodMs: Math.min(monitorPeriodMsMax, nodeGraceMs / 8)
 })
 
-const zonesOf = ({ nodes, zones }: ClusterConfig): Record<string, string> =>
-  Object.fromEntries(upTo(nodes).map(index => [workerMachineName(index), zones[index % zones.length] ?? '']))
+const zonesOf = (config: ClusterConfig): Record<string, string> =>
+  Object.fromEntries(configuredNodes(config).flatMap(({ name, zone }) => (zone === undefined ? [] : [[name, zone]])))
 
 /** Adds this process's unique start ID if a process on another machine could be using the same member names. */
 const startIdOf = ({ etcd }: ClusterConfig, { isAdvertised, startId }: ClusterEnvironment) =>
@@ -53,7 +54,7 @@ export function controllerManagerArgs(config: ClusterConfig, environment: Cluste
     ...(isSharedCluster(config) && { isShared: true }),
     ...(environment.isAdvertised === true && { nodeRangesMax: realNodesMax }),
     rootCaPem: environment.rootCaPem ?? environment.tls.clientCaPem,
-    ...(config.zones.length > 0 && { cloud: { zones: zonesOf(config) } }),
+    ...(hasCloud(config) && { cloud: { zones: zonesOf(config) } }),
     ...(environment.isAdvertised && { isAdvertised: true }),
     ...(environment.authority && { authority: environment.authority })
   }

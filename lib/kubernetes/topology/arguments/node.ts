@@ -6,7 +6,8 @@ import { dnsAddress, serviceAddress } from '../../network/index.js'
 import { apiserversOf, dnsStart, refTo } from '../actor-addresses.js'
 import type { ClusterConfig } from '../cluster-config.js'
 import { nodeIp, prefixesOf } from '../ip-addresses.js'
-import { addedNode, workerMachineName } from '../nodes.js'
+import type { ClusterNode } from '../nodes.js'
+import { isCloudInstance } from '../pools.js'
 import type { ClusterEnvironment } from '../settings-provided-by-host.js'
 import { hasRuntimeOnDemand } from '../start-policy.js'
 import { threadGroupOf } from '../threads.js'
@@ -21,19 +22,20 @@ const leaseRenewalGroupMax = 100
 
 export const shimArgs = ({ images }: ClusterConfig) => ({ modules: images, dns: dnsStart })
 
-export function kubeletArgs(config: ClusterConfig, environment: ClusterEnvironment, index: number) {
-  const machine = workerMachineName(index, environment.member)
+export function kubeletArgs(config: ClusterConfig, environment: ClusterEnvironment, node: ClusterNode) {
+  const { name: machine, index, taints, capacity, allocatable, configured } = node
+  const labels = environment.isAdvertised ? { ...node.labels, [standInLabel]: 'true' } : node.labels
   const [podPrefix = '', twinPrefix] = prefixesOf(config, environment, index)
-  const threadGroup = threadGroupOf(config, environment, index)
+  const threadGroup = threadGroupOf(config, environment, node)
   // A kubelet renews its lease several times per grace period, as it does upstream.
   const leaseRenewMs = Math.min(leaseRenewMsMax, config.nodeGraceMs / 4)
-  const added = addedNode(environment, index)
   return {
     node: machine,
-    ...(config.nodeCapacity && { capacity: config.nodeCapacity }),
+    labels,
+    taints,
+    capacity,
+    ...(allocatable !== undefined && { allocatable }),
     ...(environment.listenAfterMs !== undefined && { listenAfterMs: environment.listenAfterMs }),
-    ...(added && { labels: added.labels, taints: added.taints, capacity: added.capacity }),
-    ...(environment.isAdvertised && { labels: { ...added?.labels, [standInLabel]: 'true' } }),
     podPrefix,
     twinPrefix,
     ...(config.allowHostPorts.length > 0 && { hasHostAlias: true }),
@@ -41,7 +43,7 @@ export function kubeletArgs(config: ClusterConfig, environment: ClusterEnvironme
     ...(config.runtime === 'runc' && { nodeDns: dnsAddress(environment, config.serviceCidr) }),
     apiservers: apiserversOf(config, environment),
     runtime: config.runtime,
-    hasRuntimeOnDemand: hasRuntimeOnDemand(config, environment, index),
+    hasRuntimeOnDemand: hasRuntimeOnDemand(config, environment, node),
     ...(environment.runc !== undefined && { runc: environment.runc }),
     ...(environment.mounts !== undefined && { mounts: environment.mounts }),
     ...(config.podDelayMs > 0 && { podDelayMs: config.podDelayMs }),
@@ -49,7 +51,7 @@ export function kubeletArgs(config: ClusterConfig, environment: ClusterEnvironme
     ...(environment.runsMocks && config.runtime === 'stand-in' && { runsMocks: true }),
     unknownImages: config.unknownImages === 'fail' ? ('refuse' as const) : ('simulate' as const),
     supervisor: `root/${machine}`,
-    ...(config.zones.length > 0 && { isOfCloud: true }),
+    ...(isCloudInstance(config, node) && { isOfCloud: true }),
     gates: withGateDefaults(config),
     ...(config.podManifests !== undefined && { manifests: config.podManifests }),
     ...(config.manifestUrl !== undefined && {
@@ -63,19 +65,25 @@ export function kubeletArgs(config: ClusterConfig, environment: ClusterEnvironme
     clientTiming: timingOf(config).client,
     timing: timingOf(config).kubelet,
     leaseRenewMs,
-    // Groups of nodes renew their leases in turn.
-    ...(threadGroup !== undefined && {
-      togetherAtMs: Math.round(
-        (leaseRenewMs * (index - ((index - threadGroup.first) % leaseRenewalGroupMax))) / config.nodes
-      )
-    })
+    ...(threadGroup !== undefined &&
+      configured !== undefined && { togetherAtMs: renewalOffsetMs(leaseRenewMs, configured, threadGroup.first) })
   }
 }
 
-export function kubeProxyArgs(config: ClusterConfig, environment: ClusterEnvironment, index: number) {
+/** Groups of nodes renew their leases in turn. `first` is the position of the first node in the same thread. */
+function renewalOffsetMs(
+  periodMs: number,
+  { position, count }: NonNullable<ClusterNode['configured']>,
+  first: number
+): number {
+  const groupStart = position - ((position - first) % leaseRenewalGroupMax)
+  return Math.round((periodMs * groupStart) / count)
+}
+
+export function kubeProxyArgs(config: ClusterConfig, environment: ClusterEnvironment, { name, index }: ClusterNode) {
   const ownAddress = nodeIp(config, environment, index)
   return {
-    node: workerMachineName(index, environment.member),
+    node: name,
     nodeAddresses: ['127.0.0.1', ownAddress],
     apiservers: apiserversOf(config, environment),
     fabric: refTo('root/fabric'),

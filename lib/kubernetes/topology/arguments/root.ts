@@ -16,7 +16,9 @@ import {
 import type { ClusterConfig } from '../cluster-config.js'
 import { hasDns } from '../dns.js'
 import { apiHost, prefixesOf } from '../ip-addresses.js'
-import { controlMachineName, networkedNodeIndexes, workerMachineName } from '../nodes.js'
+import { controlMachineName } from '../machine-names.js'
+import { type ClusterNode, hasPodNetwork } from '../nodes.js'
+import { nodeCountOf } from '../pools.js'
 import type { ClusterEnvironment } from '../settings-provided-by-host.js'
 
 export function dashboardArgs(
@@ -28,7 +30,7 @@ export function dashboardArgs(
   const stores = storesOf(config)
   return {
     token,
-    title: `kabuki up: ${count(config.nodes, 'node')}, ${config.etcd === undefined ? count(stores.length, 'store') : 'stored in etcd'}`,
+    title: `kabuki up: ${count(nodeCountOf(config), 'node')}, ${config.etcd === undefined ? count(stores.length, 'store') : 'stored in etcd'}`,
     controlSocket,
     schemas: versionedResourceName(config.kubernetesVersion, 'schemas.json'),
     stores: (config.etcd === undefined
@@ -47,11 +49,12 @@ export function dashboardArgs(
   }
 }
 
-export function fabricArgs(config: ClusterConfig, environment: ClusterEnvironment) {
+export function fabricArgs(config: ClusterConfig, environment: ClusterEnvironment, nodes: readonly ClusterNode[]) {
+  const networked = hasPodNetwork(config, environment) ? nodes : []
   return {
     proxyMode: config.proxyMode,
-    nodes: networkedNodeIndexes(config, environment).map(index => ({
-      proxy: refTo(`${workerMachineName(index, environment.member)}/kube-proxy`),
+    nodes: networked.map(({ name, index }) => ({
+      proxy: refTo(`${name}/kube-proxy`),
       prefix: prefixesOf(config, environment, index)[0] as string
     })),
     ...(config.apiservers === 1 ? {} : { api: apiListeners(config, environment) }),

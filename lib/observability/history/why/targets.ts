@@ -15,8 +15,8 @@ export interface TargetSource {
 
 const runtimes = ['containers', 'shim', 'runc']
 
-/** Returns whether a target selects by labels, which the record does not have. */
-export const selectsByLabel = (text: string): boolean => text.startsWith('zone/') || isLabelTarget(text)
+/** Returns whether a target selects by pool or by labels, which the record does not have. */
+export const selectsByLabel = (text: string): boolean => /^(zone|pool)\//.test(text) || isLabelTarget(text)
 
 /** Returns the machines, the addresses of the actors, or the pods that match. */
 export function findTargets(source: TargetSource, text: string, namespace: string): string[] {

@@ -35,7 +35,6 @@ export interface RunResult {
 
 /** Pods take a moment to start and to end, as real ones do. That costs no real time, since `settled()` skips it. */
 const clusterDefaults: StartOptions = {
-  nodes: 1,
   runtime: 'simulated',
   loopbackPods: true,
   threads: 'one',
@@ -97,7 +96,7 @@ export class ExploreWorker implements RunEnvironment {
     try {
       // Real containers can run the commands, so they need no canned responses.
       if (options.cluster?.runtime !== 'runc') await cluster.answerExec([{}])
-      await relaxClusterLimits(cluster, options.cluster?.nodes === undefined)
+      await relaxClusterLimits(cluster, (options.cluster?.nodes ?? options.cluster?.pools) === undefined)
       await addSecondStorageClass(cluster)
       const operator: Program = await cluster.run(options.command, {
         ...options.program,

@@ -3,7 +3,13 @@
 
 import { parseVersion } from '../../../kubernetes/feature-gates/index.js'
 import { type ConfigReader, isMap } from '../../../kubernetes/object/index.js'
-import { leaderElectionError, storeTimingError } from '../../../kubernetes/topology/index.js'
+import {
+  defaultClusterConfig,
+  leaderElectionError,
+  nodesError,
+  readPools,
+  storeTimingError
+} from '../../../kubernetes/topology/index.js'
 import {
   type ClusterOption,
   type ClusterOptionName,
@@ -33,6 +39,7 @@ export function readCluster(fields: ConfigReader): ExperimentClusterConfig {
   ])
   if (config.zones?.every(zone => isText(zone) && /^[a-z0-9]([\w.-]{0,61}[a-z0-9])?$/i.test(zone)) === false)
     fields.fault('zones', 'must be names of letters and digits')
+  checkPools(fields, config)
   if (Number(config.stores) % 2 === 0) fields.fault('stores', 'must be an odd number')
   // An invalid name of a timing has been reported above, and has no values.
   const timingError = storeTimingError({ ...config, timing: config.timing || 'kubernetes' })
@@ -43,6 +50,15 @@ export function readCluster(fields: ConfigReader): ExperimentClusterConfig {
     fields.fault(findWrittenName(fields, 'leaderElectLeaseDuration', 'leaderElectRenewDeadline'), electionError)
   fields.end('is not an option of startCluster: see docs/reference/start-cluster.md')
   return config
+}
+
+/** The pools that change an export are checked once its nodes are known, and the runtime's limits by the host. */
+function checkPools(fields: ConfigReader, config: ExperimentClusterConfig): void {
+  if (config.pools === undefined) return
+  if (fields.has('nodes')) fields.fault('nodes', 'is short for one pool: remove it, and give each pool its nodes')
+  if (fields.faults.length > 0 || fields.names.includes('from')) return
+  const error = nodesError({ ...defaultClusterConfig, runtime: 'simulated', ...config })
+  if (error !== undefined) fields.fault('pools', error)
 }
 
 /** Reads the durations that are written with a unit, and returns them under the names of their options. */
@@ -65,6 +81,7 @@ function findWrittenName(fields: ConfigReader, first: string, second: string): s
 
 function readValue(fields: ConfigReader, name: string, { type }: ClusterOption): unknown {
   if (typeof type === 'object') return 'min' in type ? readNumber(fields, name, type) : fields.text(name, type)
+  if (type === 'pools') return readPools(fields.map(name))
   const value = fields.raw(name)
   if (type !== 'version')
     return plainTypes[type][0](value) ? value : fields.fault(name, `must be ${plainTypes[type][1]}`)

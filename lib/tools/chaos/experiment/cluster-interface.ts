@@ -5,7 +5,7 @@
 import type { Fault, FaultList, FaultTopology, Injected, TopologyQuery } from '../../../faults/index.js'
 import type { ApiResult, WatchEvent } from '../../../kubernetes/client/index.js'
 import type { ApiObject, Schemas } from '../../../kubernetes/object/index.js'
-import type { NewController, TimingName } from '../../../kubernetes/topology/index.js'
+import type { NewController, NodeRequest, PoolState, TimingName } from '../../../kubernetes/topology/index.js'
 import type { ComponentState, Explanation } from '../../../observability/history/why/index.js'
 import type { ActorFacts, ActorInspection, ActorScrape } from '../../../runtime/actor/index.js'
 import type { CallsRecord, HistoryRecord, TracedObject } from '../../../runtime/trace/index.js'
@@ -44,6 +44,15 @@ export interface ExperimentHost {
   faults(): PendingResult<FaultList>
   /** Sends one request of `kabuki store`. The result says what is left to do. */
   operateStore(operation: StoreOperation): PendingResult<StoreOperationResult>
+  /** Lists the pools with their boot times and their nodes. It needs no API. */
+  pools(): PendingResult<readonly PoolState[]>
+  /**
+   * Starts a node's machine at once, and returns its name. Its kubelet then registers the Node. A generated name is one
+   * that the cluster has never used.
+   */
+  addNode(request: NodeRequest): PendingResult<string>
+  /** Stops a node's machine for good, and ends its faults. Its Node and its pods stay in the API. */
+  removeNode(name: string): PendingResult<unknown>
   /** Starts a user's controller on its own machine. It is done once the controller has listed its kinds. */
   addController(controller: NewController): PendingResult<unknown>
   /** Lists the crashes of users' controllers by address. In the simulator, a crash ends the run. */

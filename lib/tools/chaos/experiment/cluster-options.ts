@@ -17,7 +17,7 @@ export interface ClusterOption {
    * The type of the value, or an array of the allowed strings. Anything beyond the type is validated as for
    * `startCluster`.
    */
-  readonly type: 'flag' | 'number' | 'text' | 'list' | 'paths' | 'map' | 'version' | Range | readonly string[]
+  readonly type: 'flag' | 'number' | 'text' | 'list' | 'paths' | 'map' | 'version' | 'pools' | Range | readonly string[]
   /**
    * How the simulator supports the option. If this is absent, the simulator rejects the option.
    * - `validated`: it is supported once the CLI has validated it, which a browser cannot do.
@@ -54,6 +54,7 @@ export const clusterOptions = {
   kubernetesVersion: { type: 'version', simulator: 'always' },
   timing: { type: timingNames, simulator: 'always' },
   nodes: { type: { min: 0, max: nodesMax.simulated }, simulator: 'always' },
+  pools: { type: 'pools', simulator: 'always' },
   nodeCapacity: { type: 'map', simulator: 'validated' },
   zones: { type: 'list', simulator: 'always' },
   cpus: { type: cpusRange, simulator: 'always' },

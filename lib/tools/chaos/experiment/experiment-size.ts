@@ -1,7 +1,7 @@
 // Estimates from an experiment's file how many pods it runs, and how much memory its simulation needs. The estimate
 // only rejects a file early: pod-limit.ts enforces the limit during the run.
 
-import { defaultClusterConfig } from '../../../kubernetes/topology/index.js'
+import { defaultClusterConfig, nodeCountOf } from '../../../kubernetes/topology/index.js'
 import type { ManifestObject } from '../../manifests/index.js'
 import { type Experiment, manifestsOf } from './experiment.js'
 
@@ -10,14 +10,15 @@ export const podsMax = 10_000
 /** These are fitted to the benchmark `large-clusters`. */
 const memoryMb = { base: 450, perNode: 1, perPod: 0.2 }
 
-const nodeCountOf = ({ cluster }: Experiment): number => cluster?.nodes ?? defaultClusterConfig.nodes
+const countNodes = ({ cluster }: Experiment): number => nodeCountOf({ ...defaultClusterConfig, ...cluster })
 
 /** An object that is applied several times counts with its largest size. Patches and autoscalers are not counted. */
 export function podCountOf(experiment: Experiment): number {
+  const nodeCount = countNodes(experiment)
   const counts = new Map<string, number>()
   for (const { object } of manifestsOf(experiment)) {
     const key = `${object.kind}/${object.metadata.namespace}/${object.metadata.name}`
-    counts.set(key, Math.max(counts.get(key) ?? 0, replicasOf(object, nodeCountOf(experiment))))
+    counts.set(key, Math.max(counts.get(key) ?? 0, replicasOf(object, nodeCount)))
   }
   return counts.values().reduce((sum, count) => sum + count, 0)
 }
@@ -30,4 +31,4 @@ function replicasOf({ kind, spec }: ManifestObject, nodeCount: number): number {
 }
 
 export const estimateMemoryMb = (experiment: Experiment): number =>
-  memoryMb.base + memoryMb.perNode * nodeCountOf(experiment) + memoryMb.perPod * podCountOf(experiment)
+  memoryMb.base + memoryMb.perNode * countNodes(experiment) + memoryMb.perPod * podCountOf(experiment)

@@ -6,6 +6,7 @@ import {
   FaultError,
   type FaultTopology,
   faultKindOf,
+  formatSuggestions,
   resolveTargets,
   topologyQueryFor
 } from '../../../faults/index.js'
@@ -142,9 +143,10 @@ function* checkProbeNodes(host: ExperimentHost, { probes }: Experiment): Task<vo
   for (const { call, path } of probes) {
     if (typeof call === 'string' || call.node === undefined) continue
     const { machines } = yield* awaitResult(host.topology({ pods: false }))
-    if (!machines.some(({ name, isNode }) => isNode && name === call.node))
+    const nodes = machines.flatMap(({ name, isNode }) => (isNode ? [name] : []))
+    if (!nodes.includes(call.node))
       throw new ExperimentRunError(
-        `there is no built-in node ${call.node}: they are named worker-1, worker-2 and so on`,
+        `there is no built-in node ${call.node}: ${formatSuggestions(call.node, nodes)}`,
         `${path}.node`
       )
   }

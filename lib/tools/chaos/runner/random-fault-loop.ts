@@ -4,6 +4,8 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { timingWarnings } from '../../../kubernetes/health/index.js'
+import { isControlMachineName } from '../../../kubernetes/names/index.js'
+import { machineOf } from '../../../runtime/actor/index.js'
 import { violationFindings } from '../../findings/index.js'
 import {
   checkProbeBounds,
@@ -85,7 +87,7 @@ export class LiveRun {
     const { target } = options
     const nowMs = (): number => performance.now() - this.#startedMs
     this.injector = new LiveFaultInjector(target, (text, targets) => {
-      const isOfControlPlane = targets.every(name => name.startsWith('control-'))
+      const isOfControlPlane = targets.every(name => isControlMachineName(machineOf(name)))
       const endCallbacks = this.probers.map(({ stats }) => stats.recordFault({ text, atMs: nowMs(), isOfControlPlane }))
       return wasRejected => {
         for (const end of endCallbacks) end(wasRejected ? 'never' : nowMs())
@@ -265,7 +267,7 @@ export class LiveRun {
     this.#timingWarnings = timingWarnings(status.timing)
     const plan = planLiveFaults(seed, kinds, faultTargetsOf(status), { forMs, scale: status.timeScale })
     if (!isChecked) return this.#inject(plan, forMs, undefined)
-    const nodes = status.machines.filter(({ name }) => name.startsWith('worker-')).length
+    const nodes = status.actors.filter(({ actor }) => actor === 'kubelet').length
     // The namespace must be new, because the checkers would report objects from an earlier run as writes that no client
     // made.
     const namespace = `chaos-${seed}-${randomBytes(4).toString('hex')}`

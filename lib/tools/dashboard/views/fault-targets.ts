@@ -31,7 +31,7 @@ function candidatesOf(history: ClusterHistory, { name, targetType, takesControlP
   if (name === 'terminate')
     return history
       .objectsAt(us, 'minions/')
-      .filter(hasZone)
+      .filter(isCloudInstance)
       .map(({ metadata }) => metadata.name)
   if (name === 'fail-probe') return podsWhere(hasProbe)
   switch (targetType) {
@@ -64,9 +64,8 @@ function candidatesOf(history: ClusterHistory, { name, targetType, takesControlP
   }
 }
 
-/** Only the nodes of a cluster with zones are cloud instances. */
-const hasZone = ({ metadata }: TracedObject): boolean =>
-  Object.hasOwn(metadata.labels ?? {}, 'topology.kubernetes.io/zone')
+/** The nodes of an export have zones and the provider IDs of a real cloud. */
+const isCloudInstance = ({ spec }: TracedObject): boolean => String(spec?.providerID).startsWith('kabuki://')
 
 const hasProbe = ({ spec }: TracedObject): boolean =>
   (spec?.containers ?? []).some((container: object) => Object.keys(container).some(field => field.endsWith('Probe')))

@@ -4,6 +4,7 @@
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { getOwn } from '../../../../runtime/std/index.js'
 import type { Node, Pod } from '../../../kinds/index.js'
+import { isRestrictedNodeLabel } from '../../../names/index.js'
 import { type ApiObject, errors, semanticEqual } from '../../../object/index.js'
 import { nodeOfUser } from '../../authorization/node/node-authorizer.js'
 import { getCachedCoreObject } from '../../remote/service-endpoints.js'
@@ -65,6 +66,8 @@ function checkNodeOrLeaseWrite({ call, operation, object, old }: Admission, node
     return targetName === node ? undefined : 'can only access node lease with the same name as the requesting node'
   if (targetName !== node) return `node ${quoted} is not allowed to modify node ${JSON.stringify(targetName)}`
   if (object === undefined) return undefined
+  // A built-in kubelet also stands for the provider that labels a new node, so no pod finds the node without them.
+  if (operation === 'CREATE' && call.isInternal) return undefined
   const labels = forbiddenLabelChanges(object.metadata.labels, old?.metadata.labels).join(', ')
   if (operation === 'CREATE')
     return labels === '' ? undefined : `node ${quoted} is not allowed to set the following labels: ${labels}`
@@ -78,35 +81,10 @@ function checkNodeOrLeaseWrite({ call, operation, object, old }: Admission, node
 
 type Labels = Readonly<Record<string, string>>
 
-/**
- * Returns the changed labels that a kubelet may not set. These are reserved Kubernetes labels by which pods select
- * their nodes.
- */
 function forbiddenLabelChanges(labels: Labels = {}, before: Labels = {}): string[] {
   const changed = Object.keys({ ...labels, ...before }).filter(key => getOwn(labels, key) !== getOwn(before, key))
-  return changed.filter(key => isWithin(key, ['kubernetes.io', 'k8s.io']) && !isKubeletLabel(key)).sort()
+  return changed.filter(isRestrictedNodeLabel).sort()
 }
-
-const isKubeletLabel = (key: string): boolean =>
-  kubeletLabels.has(key) || isWithin(key, ['kubelet.kubernetes.io', 'node.kubernetes.io'])
-
-function isWithin(key: string, domains: readonly string[]): boolean {
-  const prefix = key.includes('/') ? key.slice(0, key.indexOf('/')) : ''
-  return domains.some(domain => prefix === domain || prefix.endsWith(`.${domain}`))
-}
-
-const kubeletLabels = new Set([
-  'kubernetes.io/hostname',
-  'kubernetes.io/os',
-  'kubernetes.io/arch',
-  'beta.kubernetes.io/os',
-  'beta.kubernetes.io/arch',
-  'beta.kubernetes.io/instance-type',
-  'topology.kubernetes.io/zone',
-  'topology.kubernetes.io/region',
-  'failure-domain.beta.kubernetes.io/zone',
-  'failure-domain.beta.kubernetes.io/region'
-])
 
 interface TokenRequest extends ApiObject {
   readonly spec?: {
