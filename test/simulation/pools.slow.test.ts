@@ -49,7 +49,7 @@ t.test('pods find the labels, taints and allocatable resources of their pools', 
   t.match(cluster.get('/api/v1/nodes/gpu-1').status.nodeInfo.bootID, /^gpu-1-/, 'it registers without that label')
 
   t.strictSame(cluster.inject('kill', 'pool/gen*', { stayDown: true }).targets, ['general-1', 'general-2'])
-  t.type(cluster.host.revisionOf('pods'), 'number', 'a fault of a node does not count as one of the API')
+  t.type(cluster.host.revisionOf('Pod'), 'number', 'a fault of a node does not count as one of the API')
   t.throws(() => cluster.inject('kill', 'pool/db'), /there is no pool "db": the pools are general, gpu/)
   t.throws(() => cluster.inject('terminate', 'gpu-1'), /not a cloud instance/)
 })
