@@ -80,7 +80,8 @@ t.test(
       ...(await readStartOptions({ historyMs })),
       settings: defaultClusterConfig.settings
     }
-    const defaults = [...declaredOptions, ...Object.keys(defaultClusterConfig)].map(name => [
+    const { exportedNodes: _, ...configOptions } = defaultClusterConfig // Only an export sets it.
+    const defaults = [...declaredOptions, ...Object.keys(configOptions)].map(name => [
       name,
       JSON.stringify(defaultOptions[name]) ?? '-'
     ])

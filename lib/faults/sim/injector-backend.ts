@@ -223,7 +223,7 @@ export class SimulatedHost implements FaultHost {
     return { ...this.#floods.hitCountsOf(inspection), ...this.#rules.hits }
   }
 
-  /** Of the faults that are already active, only those of pods apply to a new node. */
+  /** A new node gets the active faults of pods, but no others. */
   handleMachineAdded(machine: PlannedMachine): void {
     if (this.#applied.pods.length > 0) this.#setPodFaults(this.#applied.pods, [machine])
   }

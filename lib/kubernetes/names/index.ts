@@ -282,7 +282,7 @@ export {
   type Candidate,
   type CandidateStart,
   candidateOf,
-  isControlMachineName,
+  isOfControlMachine,
   isHeldByOtherMember,
   memberName,
   memberOf

@@ -7,7 +7,8 @@
 /** Prefixes a machine name with its member, so that `worker-1` of member 2 becomes `m2-worker-1`. */
 export const memberName = (name: string, member = 0): string => (member === 0 ? name : `m${member}-${name}`)
 
-export const isControlMachineName = (name: string): boolean => /^(m\d+-)?control-\d+$/.test(name)
+/** Accepts the name of a machine, or the address of an actor. */
+export const isOfControlMachine = (name: string): boolean => /^(m\d+-)?control-\d+(\/|$)/.test(name)
 
 /** Returns the member number in a machine name or an actor address. */
 export const memberOf = (name: string): number => Number(/^m([1-9])-(?:control|worker)-\d/.exec(name)?.[1] ?? 0)

@@ -66,7 +66,7 @@ export const nodePrefix = (config: AddressConfig, index: number): string =>
 /** Returns an API server's own address. It is used if there are several API servers, or if pods are routed. */
 export const apiserverAddress = (config: AddressConfig, index: number): string =>
   addressIn(netPrefix(config, apiserversNet), firstApiserverIndex + index)
-/** Maps each control plane machine to its API server's address, and each node to its range. `nodes` has '' for a free one. */
+/** Maps each control plane machine to its API server's address, and each node to its range. '' is no node. */
 export const machineRanges = (
   config: AddressConfig,
   controls: readonly string[],

@@ -1,6 +1,6 @@
 // Names the control plane's machines and the nodes of a pool, and decides which names a node may have.
 
-import { isControlMachineName, isKabukiNodeName, memberName, memberOf } from '../names/index.js'
+import { isOfControlMachine, isKabukiNodeName, memberName, memberOf } from '../names/index.js'
 import { dns1123SubdomainErrors, labelValueBytesMax } from '../object/index.js'
 
 /** A machine's supervisor has the address `root/NAME`, as these actors and threads do. */
@@ -20,7 +20,7 @@ export function nodeNameError(name: string, member = 0): string | undefined {
   const quoted = JSON.stringify(name)
   if (dns1123SubdomainErrors(name).length > 0)
     return `${quoted} is not a valid node name: use a-z, 0-9, - and ., and begin and end with a letter or digit`
-  if (isControlMachineName(name) || namesOnRoot.includes(name) || targetWords.includes(name))
+  if (isOfControlMachine(name) || namesOnRoot.includes(name) || targetWords.includes(name))
     return `a node cannot be called ${quoted}, because kabuki uses that name itself: give it another one`
   if (isKabukiNodeName(name) && memberOf(name) !== member)
     return `the name ${quoted} is reserved for a node of member ${memberOf(name)}: give the node another one`

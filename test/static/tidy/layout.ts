@@ -719,8 +719,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [
       ...of('store', 'operations member'),
       'lib/kubernetes/container-environment',
-      'lib/kubernetes/volumes',
-      'lib/kubernetes/network',
+      ...of('kubernetes', 'names volumes network'),
       ...of('containers', 'runtime simulated'),
       ...base,
       ...of('kubernetes', 'feature-gates health client kubelet object'),
@@ -820,7 +819,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'actors'
     ],
     parts:
-      'format-shell-command bundle-urls socket-lock loopback-ranges free-port data-dir added-controllers saved-host-program-images read-cluster-metadata reserve-directory-addresses-and-ports pki cluster-options members start root-api-client kept-volumes faults backup control kabuki-api-objects'.split(
+      'format-shell-command bundle-urls socket-lock loopback-ranges free-port saved-nodes data-dir added-controllers saved-host-program-images read-cluster-metadata reserve-directory-addresses-and-ports pki cluster-options members start root-api-client kept-volumes faults backup control kabuki-api-objects'.split(
         ' '
       ),
     partsShareTypes: true, // The handlers of the control socket import the types that they need from any part.

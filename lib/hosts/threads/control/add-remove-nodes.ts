@@ -1,6 +1,6 @@
-// Handles `kabuki node add` and `remove`, and starts and stops the machines of an experiment's nodes. A rejected request
-// changes nothing. The pods of a removed node are deleted only after everything on it has stopped, and its volumes are
-// kept.
+// Handles `kabuki node add` and `remove`, and starts and stops the machines of an experiment's nodes. A rejected
+// request changes nothing. The pods of a removed node are deleted only after everything on it has stopped, and its
+// volumes are kept.
 
 import {
   type NodeRequest,

@@ -1,8 +1,7 @@
 // Calls a Service or the API at a steady rate, without waiting for earlier calls, and counts the responses.
 
 import { faultKindOf } from '../../../faults/index.js'
-import { isControlMachineName } from '../../../kubernetes/names/index.js'
-import { machineOf } from '../../../runtime/actor/index.js'
+import { isOfControlMachine } from '../../../kubernetes/names/index.js'
 import type { FailedServiceCall } from '../diagnosis/index.js'
 import {
   failedCall,
@@ -203,7 +202,7 @@ export class ExperimentProber {
     // flag.
     const isOfControlPlane =
       typeof this.probe.call !== 'string' &&
-      response?.value?.targets.every(name => isControlMachineName(machineOf(name))) === true
+      response?.value?.targets.every(isOfControlMachine) === true
     this.#activeDisruptions.set(
       disruption,
       this.stats.recordFault({ text: step.name, atMs: Math.round(atMs - startedMs), isOfControlPlane })

@@ -4,8 +4,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { timingWarnings } from '../../../kubernetes/health/index.js'
-import { isControlMachineName } from '../../../kubernetes/names/index.js'
-import { machineOf } from '../../../runtime/actor/index.js'
+import { isOfControlMachine } from '../../../kubernetes/names/index.js'
 import { violationFindings } from '../../findings/index.js'
 import {
   checkProbeBounds,
@@ -87,7 +86,7 @@ export class LiveRun {
     const { target } = options
     const nowMs = (): number => performance.now() - this.#startedMs
     this.injector = new LiveFaultInjector(target, (text, targets) => {
-      const isOfControlPlane = targets.every(name => isControlMachineName(machineOf(name)))
+      const isOfControlPlane = targets.every(isOfControlMachine)
       const endCallbacks = this.probers.map(({ stats }) => stats.recordFault({ text, atMs: nowMs(), isOfControlPlane }))
       return wasRejected => {
         for (const end of endCallbacks) end(wasRejected ? 'never' : nowMs())
