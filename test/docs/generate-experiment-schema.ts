@@ -214,7 +214,7 @@ const workloadFields = {
 
 const amount = { type: ['string', 'number'] }
 const amounts = { type: 'object', additionalProperties: amount }
-const pool = object({
+const nodePool = object({
   nodes: integer(0, nodesMax.simulated),
   cpu: amount,
   memory: amount,
@@ -229,7 +229,7 @@ const pool = object({
 })
 
 function clusterOptionSchema({ type }) {
-  if (type === 'pools') return { type: 'object', additionalProperties: pool, minProperties: 1 }
+  if (type === 'pools') return { type: 'object', additionalProperties: nodePool, minProperties: 1 }
   if (type.isFractional) return { type: 'number', minimum: type.min, maximum: type.max }
   if (typeof type === 'object') return 'min' in type ? integer(type.min, type.max) : { enum: type }
   const types = {

@@ -282,8 +282,8 @@ export {
   type Candidate,
   type CandidateStart,
   candidateOf,
-  isOfControlMachine,
   isHeldByOtherMember,
+  isOfControlMachine,
   memberName,
   memberOf
 } from './member-machine-names.js'

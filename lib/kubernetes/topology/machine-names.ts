@@ -1,6 +1,6 @@
 // Names the control plane's machines and the nodes of a pool, and decides which names a node may have.
 
-import { isOfControlMachine, isKabukiNodeName, memberName, memberOf } from '../names/index.js'
+import { isKabukiNodeName, isOfControlMachine, memberName, memberOf } from '../names/index.js'
 import { dns1123SubdomainErrors, labelValueBytesMax } from '../object/index.js'
 
 /** A machine's supervisor has the address `root/NAME`, as these actors and threads do. */

@@ -201,8 +201,7 @@ export class ExperimentProber {
     // A Service keeps working without the control plane, but the API does not, so only Service and pod probes set this
     // flag.
     const isOfControlPlane =
-      typeof this.probe.call !== 'string' &&
-      response?.value?.targets.every(isOfControlMachine) === true
+      typeof this.probe.call !== 'string' && response?.value?.targets.every(isOfControlMachine) === true
     this.#activeDisruptions.set(
       disruption,
       this.stats.recordFault({ text: step.name, atMs: Math.round(atMs - startedMs), isOfControlPlane })
