@@ -119,6 +119,20 @@ const stepKinds = [
   },
   { uncordon: text('Lets a node take pods again.') },
   {
+    addNodes: described('Adds nodes to a pool, and waits until they are ready.', {
+      ...object({
+        pool,
+        zone: text('Default: the zone in which the pool has the fewest nodes.'),
+        like: text('A node whose pool and zone the new ones get.'),
+        count: integer(1, nodesMax.simulated),
+        bootTime: described("How long the machines take to boot. Default: the pool's, or none.", ref('duration'))
+      }),
+      oneOf: [{ required: ['pool'] }, { required: ['like'] }]
+    }),
+    within
+  },
+  { removeNode: text('Stops a node for good, and deletes its Node object.'), within },
+  {
     store: described('Saves or restores the store or changes its members, as `kabuki store` does.', {
       anyOf: [
         object({ add: member, learner: { type: 'boolean' } }, ['add']),

@@ -41,6 +41,11 @@ t.test('a run on threads withholds what it cannot know', async t => {
   const exact = await run(write('1'), write('2'), countWrites, skew('worker-2'), isReady)
   t.strictSame([exact.result, exact.errors, exact.measures[0].value], ['passed', [], 2], 'no module was on that node')
 
+  const added = { addNodes: { like: 'worker-2' } }
+  const nodes = count => ({ expect: { get: 'nodes', count } })
+  const grown = await run(added, nodes(3), { drain: 'worker-3' }, { removeNode: 'worker-3' }, nodes(2))
+  t.strictSame([grown.result, grown.errors], ['passed', []], 'a node comes and goes')
+
   const other = { patch: 'namespace/default', with: { metadata: { labels: { later: 'write' } } } }
   const broken = await run(other, { fault: { action: 'kill', targets: ['apiserver'] } }, write('3'), countWrites)
   t.hasStrict(broken, { result: 'error', measures: [{ value: null }] })

@@ -191,7 +191,8 @@ function toIncident(
     }
   if (step.verb === 'delete' && step.object.name === undefined) return incident('replace')
   if (step.verb === 'delete') return incident('pod', [`${step.object.namespace}/${step.object.name}`])
-  if (step.verb === 'uncordon') return undefined
+  if (step.verb === 'uncordon' || step.verb === 'addNodes') return undefined
+  if (step.verb === 'removeNode') return incident('node', [step.node])
   if (step.verb === 'patch' && /^no(des?)?$/.test(step.object.resource)) return undefined
   if (step.verb !== 'fault') return incident('change')
   if (!hasTrait(step.fault, 'diagnosed')) return undefined

@@ -217,6 +217,16 @@ export type StepAction =
       readonly workloads?: readonly string[]
     }
   | { readonly verb: 'uncordon'; readonly node: string }
+  | {
+      readonly verb: 'addNodes'
+      /** `like` names a node, whose pool and zone the new ones get. */
+      readonly place: { readonly pool: string; readonly zone: string | undefined } | { readonly like: string }
+      readonly count: number
+      /** If this is undefined, the pool's boot time applies. */
+      readonly bootTimeMs: number | undefined
+      readonly withinMs: number
+    }
+  | { readonly verb: 'removeNode'; readonly node: string; readonly withinMs: number }
   | { readonly verb: 'store'; readonly operation: StoreOperation; readonly withinMs: number }
   /** The answer must have each text of `contains`. */
   | { readonly verb: 'why'; readonly target: string; readonly namespace: string; readonly contains: readonly string[] }

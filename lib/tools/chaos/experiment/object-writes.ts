@@ -22,18 +22,22 @@ const malformedPattern = /strict decoding error|cannot unmarshal|failed to creat
 export const toConditionResult = (response: ApiResult<unknown>): ConditionResult =>
   response.ok ? { holds: true, text: '' } : { holds: false, text: describeApiError(response.error) }
 
-export function* writeObjects(
-  host: ExperimentHost,
-  client: ExperimentApiClient,
-  step: WriteStep
-): Task<ConditionResult> {
-  const isOver = startDeadline(host, step.withinMs)
-  const send: Send = function* (request) {
+export function senderFor(host: ExperimentHost, withinMs: number): Send {
+  const isOver = startDeadline(host, withinMs)
+  return function* (request) {
     for (; ; yield* sleep(host, retryMs)) {
       const response = yield* request()
       if (response.ok || !response.error.retryable || isOver()) return response
     }
   }
+}
+
+export function* writeObjects(
+  host: ExperimentHost,
+  client: ExperimentApiClient,
+  step: WriteStep
+): Task<ConditionResult> {
+  const send = senderFor(host, step.withinMs)
   if (step.verb === 'apply') return yield* apply(client, send, step.manifests)
   const object = yield* resolvePattern(client, send, step.object)
   if ('holds' in object) return object

@@ -31,8 +31,8 @@ import {
 import { findImitations } from './imitated-pods.js'
 import { install, isWebhookConfiguration } from './installer.js'
 import type { OwnControllers } from './own-controllers.js'
+import { findPool } from './pool-steps.js'
 import type { ExperimentProber } from './prober.js'
-import { findNodesOfPool } from './repeated-steps.js'
 import { findEndpointPods } from './selected-pods.js'
 import { describeUncheckedField, serverFieldsOf } from './server-fields.js'
 import type { SpellingCheck } from './spelling/spelling-check.js'
@@ -67,7 +67,7 @@ export function* prepare(experiment: Experiment, context: ExperimentContext, war
     )
   const steps = flattenSteps(experiment.steps)
   // A step may create pods that later steps target, so the host validates those later steps only when they run.
-  const firstWriteIndex = steps.findIndex(({ verb }) => ['apply', 'patch', 'run'].includes(verb))
+  const firstWriteIndex = steps.findIndex(({ verb }) => ['apply', 'patch', 'run', 'addNodes'].includes(verb))
   const earlySteps = firstWriteIndex < 0 ? steps : steps.slice(0, firstWriteIndex + 1)
   // A controller's machine is a target only once the controller has started.
   const hasControllers = experiment.controllers.length > 0
@@ -135,8 +135,11 @@ export function longestStartMs(manifests: readonly Pick<Manifest, 'object'>[], d
 }
 
 function* checkPools(host: ExperimentHost, { steps }: Experiment): Task<void> {
-  for (const step of withNestedSteps(steps))
-    if (step.verb === 'each') yield* findNodesOfPool(host, step.pool, `${step.path}.each.pool`)
+  for (const step of withNestedSteps(steps)) {
+    if (step.verb === 'each') yield* findPool(host, step.pool, `${step.path}.each.pool`)
+    if (step.verb === 'addNodes' && 'pool' in step.place && step.forNode === undefined)
+      yield* findPool(host, step.place.pool, `${step.path}.addNodes.pool`)
+  }
 }
 
 function* checkProbeNodes(host: ExperimentHost, { probes }: Experiment): Task<void> {
@@ -172,6 +175,8 @@ function* checkTargets(host: ExperimentHost, steps: readonly ActionStep[], isPod
   const ids = steps.flatMap(step => (step.verb === 'fault' ? (step.fault.id ?? []) : []))
   let mayHaveNewMembers = false
   for (const step of steps) {
+    // Any later step may name a new node, so its targets are checked when it runs.
+    if (step.verb === 'addNodes') return
     mayHaveNewMembers ||= mayAddMembers(step)
     if (step.forNode !== undefined) continue
     if ('node' in step && !nodes.includes(step.node))
@@ -222,7 +227,7 @@ function* checkNames(
     step.verb === 'run' ||
     (step.verb === 'apply' && step.manifests.some(({ object }) => object.kind === 'CustomResourceDefinition'))
   const areResourcesKnown = !steps.some(mayDefineResources)
-  const areComponentsKnown = !steps.some(mayAddMembers)
+  const areComponentsKnown = !steps.some(step => mayAddMembers(step) || step.verb === 'addNodes')
   for (const element of [...always, ...steps, ...eventually]) {
     if ('forNode' in element) continue
     if ('condition' in element && ('parts' in element.condition.of ? areComponentsKnown : areResourcesKnown))

@@ -1,31 +1,13 @@
 // Runs the step `each`, and sums up the results of the steps that it repeats. Such a step is one check in the report,
 // however many nodes its pool has.
 
-import { firstNames, formatCount } from '../../../runtime/std/index.js'
-import {
-  awaitResult,
-  type ExperimentHost,
-  ExperimentRunError,
-  runConcurrently,
-  type Task
-} from './cluster-interface.js'
+import { formatCount } from '../../../runtime/std/index.js'
+import { type ExperimentHost, ExperimentRunError, runConcurrently, type Task } from './cluster-interface.js'
 import { type EachStep, flattenSteps, repetitionsMax } from './experiment.js'
+import { findPool } from './pool-steps.js'
 import type { ExperimentCheck, Repetition } from './report.js'
 
 const shownRepetitionsMax = 5
-const shownPoolsMax = 5
-
-/** Throws an `ExperimentRunError` if the pool has no node. `path` is the field that names the pool. */
-export function* findNodesOfPool(host: ExperimentHost, pool: string, path: string): Task<string[]> {
-  const { machines } = yield* awaitResult(host.topology({ pods: false }))
-  const nodes = machines.filter(({ isNode }) => isNode && pool === 'worker').map(({ name }) => name)
-  if (nodes.length > 0) return nodes
-  const pools = machines.some(({ isNode }) => isNode) ? ['worker'] : []
-  throw new ExperimentRunError(
-    `no node is in the pool ${pool}; the pools with nodes are: ${firstNames(pools, shownPoolsMax) || 'none'}`,
-    path
-  )
-}
 
 /** The next node starts as soon as one has finished. If one fails, the others are cancelled. */
 export function* repeatForNodes(
@@ -33,7 +15,8 @@ export function* repeatForNodes(
   { pool, atOnce, steps, path }: EachStep,
   runFor: (node: string) => Task<boolean>
 ): Task<boolean> {
-  const nodes = yield* findNodesOfPool(host, pool, `${path}.each.pool`)
+  const { nodes } = yield* findPool(host, pool, `${path}.each.pool`)
+  if (nodes.length === 0) throw new ExperimentRunError(`the pool ${pool} has no node at this step`, `${path}.each.pool`)
   const count = nodes.length * flattenSteps(steps).length
   if (count > repetitionsMax)
     throw new ExperimentRunError(
@@ -42,7 +25,7 @@ export function* repeatForNodes(
     )
   const waiting = nodes.values()
   function* takeNodes(): Task<boolean> {
-    for (const node of waiting) if (!(yield* runFor(node))) return false
+    for (const { name } of waiting) if (!(yield* runFor(name))) return false
     return true
   }
   return yield* runConcurrently(nodes.slice(0, atOnce).map(takeNodes))

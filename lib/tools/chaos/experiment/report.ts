@@ -227,11 +227,17 @@ function seriesLines({ series = [] }: ExperimentReport, width: number): string[]
   return lines.length === 0 ? [] : ['', 'Series', ...lines]
 }
 
+/** Other steps run between the repetitions of a step, so it has an end rather than a duration. */
+function timeText({ group, result, clusterAtMs, clusterTookMs, repetitions }: ExperimentCheck): string {
+  if (group === 'always') return result === 'failed' ? ` (at ${formatDuration(clusterTookMs)})` : ''
+  if (clusterTookMs < shownTookMsMin) return ''
+  if (repetitions !== undefined) return ` (until ${formatSeconds(clusterAtMs + clusterTookMs)})`
+  return ` (took ${formatDuration(clusterTookMs)})`
+}
+
 function checkText(check: ExperimentCheck, file: string): string {
-  const { group, name, line, result, clusterAtMs, clusterTookMs, detail } = check
+  const { group, name, line, result, clusterAtMs, detail } = check
   if (result === 'skipped' && check.excuse === undefined) return name
-  const isTimed = group === 'always' ? result === 'failed' : clusterTookMs >= shownTookMsMin
-  const time = isTimed ? ` (${group === 'always' ? 'at' : 'took'} ${formatDuration(clusterTookMs)})` : ''
-  const head = `${group === 'step' ? `${formatSeconds(clusterAtMs)}: ` : ''}${name}${time}`
+  const head = `${group === 'step' ? `${formatSeconds(clusterAtMs)}: ` : ''}${name}${timeText(check)}`
   return [head, detail, result === 'failed' ? `at ${file}:${line}` : ''].filter(text => text !== '').join('\n')
 }

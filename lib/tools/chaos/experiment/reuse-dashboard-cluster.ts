@@ -8,7 +8,14 @@ import type { ClusterConfig } from '../../../kubernetes/topology/index.js'
 import { describeApiError, type ExperimentApiClient, selectionOf } from './api-client.js'
 import { ExperimentRunError, type Task } from './cluster-interface.js'
 import type { ConditionResult, ObjectSelection } from './expected-condition.js'
-import { type Experiment, ExperimentError, formatProblemAt, type Manifest, manifestsOf } from './experiment.js'
+import {
+  type Experiment,
+  ExperimentError,
+  flattenSteps,
+  formatProblemAt,
+  type Manifest,
+  manifestsOf
+} from './experiment.js'
 import type { ExperimentContext } from './preparation.js'
 
 const deleteTimeoutMs = 30_000
@@ -34,6 +41,11 @@ export function adaptToSharedCluster(
 ): Experiment {
   const { cluster } = experiment
   if (cluster === undefined) return experiment
+  const nodeStep = flattenSteps(experiment.steps).find(({ verb }) => verb === 'addNodes' || verb === 'removeNode')
+  if (nodeStep !== undefined) {
+    const message = "it would change this cluster's nodes for good: use `kabuki chaos run`, or the simulator"
+    throw new ExperimentError(formatProblemAt(experiment, nodeStep.path, message))
+  }
   for (const [name, value] of Object.entries(cluster)) {
     if (
       name === 'seed' ||

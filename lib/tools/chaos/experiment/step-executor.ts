@@ -26,6 +26,7 @@ import { Drain } from './drain-step.js'
 import type { ConditionResult } from './expected-condition.js'
 import type { ActionStep, TargetCommand } from './experiment.js'
 import { toConditionResult, writeObjects } from './object-writes.js'
+import { addNodes, removeNode } from './pool-steps.js'
 import type { ExperimentProber } from './prober.js'
 import type { FloodReport } from './report.js'
 import { resolveSelection } from './selected-pods.js'
@@ -208,7 +209,7 @@ export class StepExecutor {
   /** `elapsedMs` reads the time since the first step on the cluster's clock. */
   *execute(step: ExecutedStep, elapsedMs: () => number): Task<ConditionResult> {
     const disruption = { step, atMs: this.#host.nowMs(), isFinished: false }
-    if (['drain', 'delete', 'store'].includes(step.verb)) this.disruptions.push(disruption)
+    if (['drain', 'delete', 'removeNode', 'store'].includes(step.verb)) this.disruptions.push(disruption)
     const result = yield* this.#execute(step, elapsedMs)
     disruption.isFinished = true
     if (step.verb.startsWith('await') || ['sleep', 'wait', 'expect', 'why'].includes(step.verb)) return result
@@ -258,6 +259,10 @@ export class StepExecutor {
         return yield* this.#drain(step)
       case 'uncordon':
         return yield* this.#uncordon(step.node)
+      case 'addNodes':
+        return yield* addNodes(host, this.#client, step)
+      case 'removeNode':
+        return yield* removeNode(host, this.#client, step)
       case 'store':
         return yield* operateStore(host, step)
       case 'why':

@@ -2,6 +2,7 @@
 
 import { FaultError, formatFault, readFault } from '../../../faults/index.js'
 import { ConfigReader, isMap } from '../../../kubernetes/object/index.js'
+import { nodesMax } from '../../../kubernetes/topology/index.js'
 import { firstNames, formatCount, formatDuration } from '../../../runtime/std/index.js'
 import { formatStoreOperation } from '../../../store/operations/index.js'
 import {
@@ -64,6 +65,8 @@ const verbs = [
   'delete',
   'drain',
   'uncordon',
+  'addNodes',
+  'removeNode',
   'store',
   'why',
   'run',
@@ -200,6 +203,10 @@ export class StepReader {
         }
       case 'uncordon':
         return { verb, node: readNodeName(fields, verb) }
+      case 'addNodes':
+        return readNewNodes(fields.map(verb), within())
+      case 'removeNode':
+        return { verb, node: readNodeName(fields, verb), withinMs: within() }
       case 'store': {
         const operation = readStoreOperation(fields)
         const withinMs = within()
@@ -258,6 +265,18 @@ function readRepetition(fields: ConfigReader): { readonly pool: string; readonly
   const atOnce = fields.whole('atOnce', 1, { min: 1 })
   fields.endWithChoices()
   return { pool, atOnce }
+}
+
+function readNewNodes(fields: ConfigReader, withinMs: number): StepAction {
+  const pool = fields.text('pool')
+  const zone = fields.text('zone') || undefined
+  const like = readNodeName(fields, 'like')
+  if ((pool === '') === (like === '')) fields.fault('', 'needs either `pool` or `like`, as in { pool: worker }')
+  if (like !== '' && zone !== undefined) fields.fault('zone', 'cannot be combined with `like`, which gives the zone')
+  const count = fields.whole('count', 1, { min: 1, max: nodesMax.simulated })
+  const bootTimeMs = readDuration(fields, 'bootTime')
+  fields.endWithChoices()
+  return { verb: 'addNodes', place: like === '' ? { pool, zone } : { like }, count, bootTimeMs, withinMs }
 }
 
 /** What a step can wait for besides time and conditions, and the field of the experiment that it needs. */
@@ -388,6 +407,11 @@ function formatCounted(counted: Counted): string {
     : `the failed calls of ${counted.probe}`
 }
 
+function formatPlace(place: Extract<StepAction, { verb: 'addNodes' }>['place']): string {
+  if ('like' in place) return `like ${place.like}`
+  return place.zone === undefined ? `to ${place.pool}` : `to ${place.pool} in ${place.zone}`
+}
+
 const appliedNamesMax = 2
 const formatManifest = ({ object }: Manifest): string => `${object.kind.toLowerCase()}/${object.metadata.name}`
 
@@ -423,6 +447,10 @@ function formatAction(action: StepAction): string {
     case 'drain':
     case 'uncordon':
       return `${action.verb} ${action.node}`
+    case 'addNodes':
+      return `add ${formatCount(action.count, 'node')} ${formatPlace(action.place)}`
+    case 'removeNode':
+      return `remove ${action.node}`
     case 'store':
       return formatStoreOperation(action.operation)
     case 'why':

@@ -91,7 +91,8 @@ function observedBy(
 /** Returns undefined for a step that only acts. */
 function observedByStep(step: ActionStep, objects: ExperimentApiClient): Observed | undefined {
   if (['fault', 'sleep', 'clock'].includes(step.verb) || step.isOmitted === true) return undefined
-  if (['apply', 'patch', 'delete', 'uncordon', 'store'].includes(step.verb)) return { of: 'calls', call: 'api/write' }
+  if (['apply', 'patch', 'delete', 'uncordon', 'addNodes', 'removeNode', 'store'].includes(step.verb))
+    return { of: 'calls', call: 'api/write' }
   if (step.verb === 'run') return { of: 'command' }
   if (step.verb !== 'count') return { of: 'anything' }
   const { counted } = step

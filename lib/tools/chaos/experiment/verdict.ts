@@ -16,7 +16,7 @@ const nothingCheckedMessage =
   'nothing was checked: add `expect`, `always`, `eventually`, a probe with a bound, or a Deployment'
 
 const uncheckedVerbs = ['fault', 'sleep', 'clock', 'count']
-const writingVerbs = ['apply', 'patch', 'delete', 'uncordon']
+const writingVerbs = ['apply', 'patch', 'delete', 'uncordon', 'removeNode']
 
 /** A write checks that the API serves it, but one that precedes the faults only sets them up. */
 function hasCheckingStep(steps: readonly ActionStep[]): boolean {

@@ -27,6 +27,14 @@ t.test('an experiment from the dashboard can use only the files sent with it, an
   t.equal(readSubmittedExperiment({ text: `manifests: a.yaml\n${steps}`, files }).manifests.length, 1)
 })
 
+t.test("an experiment that is meant for a cluster of its own cannot remove the dashboard's nodes", async t => {
+  const experiment = readSubmittedExperiment({ text: 'cluster: {}\nsteps: [{ removeNode: worker-1 }]' })
+  t.throws(
+    () => adaptToSharedCluster(experiment, defaultClusterConfig, defaultClusterConfig),
+    /steps\[0\]: it would change this cluster's nodes for good/
+  )
+})
+
 t.test('an experiment from the dashboard is rejected if it needs more nodes or zones than the cluster has', async t => {
   const guest = (cluster: string, actual = {}) =>
     adaptToSharedCluster(

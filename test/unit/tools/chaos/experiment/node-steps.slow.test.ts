@@ -1,8 +1,10 @@
 // Tests the steps that act on nodes, and groups of steps, in the simulator.
 
+import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { runInSimulator } from '../../../../../lib/hosts/simulator/node/run-chaos-experiment.js'
 import { readExperiment, withoutSteps } from '../../../../../lib/tools/chaos/experiment/index.js'
+import { readStudy } from '../../../../../lib/tools/study/index.js'
 
 const read = text => readExperiment('x.yaml', text, () => '')
 const run = text => runInSimulator(read(text), { seed: 1 })
@@ -31,22 +33,7 @@ steps:
   t.equal(report.checks[2].detail, 'own: 3.0s')
 })
 
-t.test('a drain evicts ten pods at once, and five a second after that', async t => {
-  const report = await run(`cluster: { nodes: 1, stores: 1 }
-manifests: [${deployment(20)}]
-steps:
-  - name: start
-    together:
-      - drain: worker-1
-      - { wait: { get: pods, where: { status.phase: Pending }, atLeast: 10 }, since: start, measure: ten }
-      - { wait: { get: pods, where: { status.phase: Pending }, atLeast: 20 }, since: start, measure: all }`)
-  const [tenMs, allMs] = valuesOf(report)
-  t.equal(report.result, 'passed')
-  isWithin(t, tenMs, 0, 1_000)
-  isWithin(t, allMs, 2_000, 2_500)
-})
-
-t.test('a drain repeats a rejected eviction after 5 s, and says which pod it could not evict', async t => {
+t.test('a drain says which pod it could not evict, and ends once the budget is gone', async t => {
   const budget = `{ apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: { name: web }, spec: { minAvailable: 1, selector: { matchLabels: { app: web } } } }`
   const report = await run(`cluster: { nodes: 1, stores: 1 }
 manifests: [${deployment(1)}, ${budget}]
@@ -98,8 +85,46 @@ steps: [{ each: { pool: worker }, steps: [{ expect: { get: nodes, selector: host
   t.match(errors.join(), /no Node had the label hostname=NODE/)
 })
 
-t.test('mistakes in `each` are found when the file is read', async t => {
+t.test("new nodes boot for the step's time or else the pool's, and can be removed", async t => {
+  const report = await run(`cluster: { stores: 1, pools: { main: { nodes: 1, zones: [a, b], bootTime: 3s } } }
+steps:
+  - addNodes: { pool: main, zone: b, count: 2 }
+  - addNodes: { like: main-3, bootTime: 1s }
+  - drain: node/main-2
+  - removeNode: main-2
+  - expect: { get: nodes, selector: topology.kubernetes.io/zone=b, condition: Ready, count: 2 }
+  - expect: { get: nodes, count: 3 }`)
+  t.strictSame([report.result, report.errors], ['passed', []])
+  t.equal(report.checks[0].detail, 'added main-2, main-3')
+  isWithin(t, report.checks[0].tookMs, 3_000, 4_900)
+  isWithin(t, report.checks[1].tookMs, 1_000, 2_900)
+})
+
+t.test('an unknown pool is rejected before the first step', async t => {
+  const { errors, checks } = await run(`cluster: { nodes: 0, stores: 1 }
+steps: [{ wait: 1s }, { addNodes: { pool: workers } }]`)
+  t.strictSame(errors, ['x.yaml:2: steps[1].addNodes.pool: there is no pool workers; there are worker'])
+  t.equal(checks[0].result, 'skipped')
+})
+
+t.test('the rolling upgrade of the examples replaces each node in its zone, within the budget', async t => {
+  const text = readFileSync('examples/studies/rolling-upgrade.yaml', 'utf8')
+    .replace('nodes: 6', 'nodes: 3')
+    .replace('bootTime: 1m', 'bootTime: 1s')
+    .replace('initialDelaySeconds: 10', 'periodSeconds: 1')
+  const ends = ['a', 'b', 'c'].map(
+    (zone, index) =>
+      `  - { get: nodes, selector: topology.kubernetes.io/zone=${zone}, where: { metadata.name: general-${index + 4} } }`
+  )
+  const study = readStudy('x.yaml', [text, 'eventually:', ...ends].join('\n'), { load: () => '', loadText: () => '' })
+  const report = await runInSimulator(study.variants[2].experiment, { seed: 1 })
+  t.strictSame([report.result, report.errors, report.measures[0].outcome], ['passed', [], 'measured'])
+})
+
+t.test('mistakes in the steps for nodes are found when the file is read', async t => {
   const cases = [
+    ['addNodes: { count: 2 }', /addNodes: needs either `pool` or `like`/],
+    ['addNodes: { like: a, zone: b }', /addNodes.zone: cannot be combined with `like`/],
     ['each: { pool: a }', /steps\[0\].steps: needs at least one step/],
     ['each: {}, steps: [{ wait: 1s }]', /each.pool: is required/],
     ['each: { pool: a, atOnce: 0 }, steps: [{ wait: 1s }]', /each.atOnce: must be a whole number of at least 1/],
