@@ -17,8 +17,11 @@ import { testRoot } from './test-files.js'
 const processesMax = 12
 /** More processes run than the machine has cores, because tests that start clusters wait for a third of the time. */
 const concurrency = Math.min(processesMax, availableParallelism() + 3)
-/** Each file gets this time, also in a shared process. */
-const timeoutS = Number(process.env.TAP_TIMEOUT ?? 1200)
+/**
+ * Each file gets this time, also in a shared process. The longest needs four minutes of CPU time, and gets a sixth of a
+ * core on a busy machine.
+ */
+const timeoutS = Number(process.env.TAP_TIMEOUT ?? 2400)
 /** tap ends a test that times out, unless the test never yields or leaves a handle open. */
 const killDelayS = 30
 /** A process that a test leaves behind can keep the output open. */
