@@ -1,11 +1,19 @@
 // The shim of a machine with simulated containers holds their table, which is in lib/containers/simulated.
 
 import { ContainerTable, type SimulatedShimProtocol } from '../lib/containers/simulated/index.js'
+import type { ContainerReport } from '../lib/kubernetes/kubelet/index.js'
 import type { Actor } from '../lib/runtime/actor/index.js'
 
-export const simulatedShim: Actor<SimulatedShimProtocol, Record<never, never>, ContainerTable> = {
+interface SimulatedShimArgs {
+  /** The containers that the machine has at its first start. */
+  readonly containers?: readonly ContainerReport[]
+  /** The supervisor sets this at each restart. */
+  readonly restarts?: number
+}
+
+export const simulatedShim: Actor<SimulatedShimProtocol, SimulatedShimArgs, ContainerTable> = {
   name: 'simulated-shim',
-  init: ctx => new ContainerTable(ctx),
+  init: (ctx, { containers, restarts }) => new ContainerTable(ctx, restarts === undefined ? containers : []),
   on: {
     start: (_ctx, table, config) => table.start(config),
     list: (_ctx, table) => table.list(),

@@ -31,8 +31,11 @@ export class ContainerTable {
   readonly #ctx: Context<unknown>
   readonly #rows = new Map<string, Row>()
 
-  constructor(ctx: Context<unknown>) {
+  /** The containers of `existing` are there from the start, and never exit by themselves. */
+  constructor(ctx: Context<unknown>, existing: readonly ContainerReport[] = []) {
     this.#ctx = ctx
+    for (const report of existing)
+      this.#rows.set(report.config.id, { report, isSignalled: false, exits: [], pendingExitCode: undefined })
   }
 
   list(): ContainerReport[] {

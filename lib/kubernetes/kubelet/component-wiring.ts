@@ -244,6 +244,7 @@ function createPodDependencies(
     podDelayMs: options.podDelayMs ?? 0,
     gates,
     isRebooted: options.boot !== undefined,
+    inheritsPods: options.inheritsPods === true && options.restarts === undefined,
     crashBackOff: gates.has('ReduceDefaultCrashLoopBackOffDecay') ? reducedBackOff : defaultBackOff
   }
 }

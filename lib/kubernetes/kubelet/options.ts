@@ -23,6 +23,10 @@ export interface KubeletOptions extends NodeArgs, StaticPodsOptions, Partial<Nod
   readonly tls?: NonNullable<HttpListenOptions['tls']>
   /** Whether the machine was down before this start. The supervisor sets this. */
   readonly boot?: 'restarted' | 'replaced'
+  /** Whether the node's pods ran before this cluster existed. The kubelet's first start then is no restart for them. */
+  readonly inheritsPods?: boolean
+  /** The supervisor sets this at each restart. */
+  readonly restarts?: number
   /** The pod faults that are active when the kubelet starts. The supervisor sets this. */
   readonly faults?: readonly PodFault[]
 }

@@ -71,6 +71,8 @@ export interface NodeHost {
   readonly gates: Gates
   /** Whether the machine has restarted, and not only its kubelet. */
   readonly isRebooted: boolean
+  /** Whether the pods that the kubelet finds at its start keep their admission and their probes' results. */
+  readonly inheritsPods: boolean
   /** An artificial delay that is added to each pod start and each container stop. */
   readonly podDelayMs: number
   readonly faults: PodFaults

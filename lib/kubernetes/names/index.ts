@@ -298,3 +298,4 @@ export {
 /** The provisioner of the StorageClass `faulty`. */
 export const faultyProvisioner = 'kabuki.dev/faulty'
 export { overloadSubject } from './overload-subject.js'
+export * from './simulated-pod-annotations.js'

@@ -4,6 +4,7 @@
 import { getOwn } from '../../../runtime/std/index.js'
 import { expandVariables, resolvConf } from '../../container-environment/index.js'
 import type { Container, Pod, Volume } from '../../kinds/index.js'
+import { exitCodeAnnotation, runSecondsAnnotation } from '../../names/index.js'
 import { withSecondaryAddress } from '../../network/index.js'
 import { milliValue, quantity, unitValue } from '../../object/index.js'
 import type {
@@ -25,6 +26,7 @@ import { groupsOfImageUser, privilegesOf } from './groups-and-capabilities.js'
 import { hostnameOf, hostsFile } from './hosts-file.js'
 import { oomScore } from './oom-score.js'
 import { podIdentity } from './sandbox-config.js'
+import { scriptedCrashCode } from './scripted-start.js'
 
 export interface ContainerConfigRequest {
   readonly pod: Pod
@@ -51,7 +53,7 @@ export const bareConfig = (
   imageId: pulled.imageId,
   imageAsked: container.image ?? '',
   script: isSidecar(container) ? undefined : exitScriptOf(pod, init),
-  crashCode: host.faults.crashCode(pod, container)
+  crashCode: host.faults.crashCode(pod, container) ?? (pulled.simulated ? scriptedCrashCode(pod, container) : undefined)
 })
 
 export function containerConfig(
@@ -292,9 +294,6 @@ export function verifyRunAsNonRoot(pod: Pod, container: Container, imageUser: st
  * exits immediately, and a Job's container exits after `jobSeconds` by default. Otherwise their pods and Jobs would
  * never make progress.
  */
-export const runSecondsAnnotation = 'kabuki.dev/run-seconds'
-export const exitCodeAnnotation = 'kabuki.dev/exit-code'
-
 const jobSeconds = 5
 
 export function exitScriptOf({ metadata }: Pod, init: boolean): ExitScript | undefined {

@@ -24,6 +24,7 @@ import { type PullBackOff, type PullFailure, pullCancelled, pullImage } from './
 import { runsMock, withOptionalReferences } from './mocked-pod.js'
 import { runOf } from './pod-state-recovery.js'
 import { annotateHostPorts } from './remapped-port-annotations.js'
+import { scriptedWait } from './scripted-start.js'
 
 export interface ContainerStartRequest extends ContainerConfigRequest {
   readonly pullBackOff: PullBackOff | undefined
@@ -39,6 +40,8 @@ export function* startContainer(host: PodHost, initialRequest: ContainerStartReq
   const images = yield* pullImages(host, initialRequest)
   if (!images.ok) return images
   const { pulled, volumeImageIds } = images
+  const wait = pulled.simulated && scriptedWait(initialRequest.pod, initialRequest.container, host.ctx.clusterMs)
+  if (wait) return wait
   const { programs } = host.runtime.capabilities
   // A pull may take minutes, in which the pod's resources and the files of its volumes can change.
   if (!initialRequest.isWanted()) return pullCancelled

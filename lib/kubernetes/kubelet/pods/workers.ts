@@ -83,7 +83,7 @@ export class PodWorkers {
   takeOver(pods: readonly Pod[]): void {
     const workers = pods.toSorted(byAge).map(pod => this.#newWorker(pod))
     const adopted = workers.filter(worker => !worker.awaitsAdmission)
-    for (const worker of adopted) {
+    for (const worker of this.#host.inheritsPods ? [] : adopted) {
       const rejection = isTerminal(worker.pod) ? undefined : this.#admission.readmit(worker.pod)
       if (rejection !== undefined) worker.rejectAdopted(rejection)
     }

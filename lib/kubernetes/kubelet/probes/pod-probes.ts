@@ -109,10 +109,10 @@ export class PodProbes {
     startedAtMs: number,
     { started, ready }: Pick<ContainerView, 'started' | 'ready'>
   ): ContainerHealth {
-    const { gates } = this.#host
+    const { gates, inheritsPods } = this.#host
     const verdictOf = (kind: ProbeKind): ProbeState['verdict'] => {
       if (kind === 'liveness') return 'unknown'
-      if (!gates.has('ProbeResultsSurviveRestart')) return 'assumed'
+      if (!inheritsPods && !gates.has('ProbeResultsSurviveRestart')) return 'assumed'
       return (kind === 'startup' ? started : ready) ? 'success' : 'unknown'
     }
     this.begin()

@@ -3,14 +3,9 @@
 // lists it as failing.
 
 import type { Pod } from '../../kinds/index.js'
+import { failingProbesAnnotation } from '../../names/index.js'
 import type { HandlerOutcome } from './handler-outcome.js'
 import type { ProbeKind } from './probe-state.js'
-
-/**
- * Lists the kinds of probes that fail, for all containers or for one, such as `readiness` or `startup,app/liveness`. It
- * takes effect at the next probe.
- */
-export const failingProbesAnnotation = 'kabuki.dev/failing-probes'
 
 const success: HandlerOutcome = { result: 'success', output: '' }
 const kinds: readonly string[] = ['startup', 'readiness', 'liveness'] satisfies ProbeKind[]
