@@ -59,6 +59,8 @@ export interface StartOptions extends Partial<Omit<ClusterConfig, 'exportedNodes
    * webhook that a kustomization's patch adds is left out.
    */
   readonly crds?: string | readonly string[]
+  /** The files or the folder of an export. The cluster starts as that one was, with simulated containers. */
+  readonly from?: string | readonly string[]
   /** The seed for all random choices that components make. */
   readonly seed?: number
   /**

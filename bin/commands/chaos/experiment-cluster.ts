@@ -46,9 +46,10 @@ function startOptionsOf({ file, cluster }: Experiment): StartOptions {
   const resolve = (relative: string): string => path.resolve(path.dirname(file), relative)
   const withUrl = <T extends { readonly url: string }>(entry: T): T =>
     URL.canParse(entry.url) ? entry : { ...entry, url: pathToFileURL(resolve(entry.url)).href }
-  const { crds, dataDir, podManifests, kubeletRoot, mounts, images, schedulerPlugins } = fileOptions
+  const { from, crds, dataDir, podManifests, kubeletRoot, mounts, images, schedulerPlugins } = fileOptions
   return {
     ...fileOptions,
+    ...(from && { from: [from].flat().map(source => (source === '-' ? source : resolve(source))) }),
     ...(crds && { crds: [crds].flat().map(resolve) }),
     ...(dataDir && { dataDir: resolve(dataDir) }),
     ...(podManifests && { podManifests: resolve(podManifests) }),

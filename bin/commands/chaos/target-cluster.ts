@@ -51,7 +51,8 @@ export async function findOrStartTarget(
 export function withDefaults(config: StartOptions): StartOptions {
   const { timing, nodes, stores, historyMs } = defaultClusterConfig
   const store = config.etcd === undefined && { stores }
-  const hasPools = config.pools !== undefined || findOverridingFlag('pool', config.flags ?? []) !== undefined
+  const hasPools =
+    (config.pools ?? config.from) !== undefined || findOverridingFlag('pool', config.flags ?? []) !== undefined
   return { timing, ...(!hasPools && { nodes }), historyMs, ...store, pagePort: dashboardPortFirst, ...config }
 }
 

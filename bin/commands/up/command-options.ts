@@ -86,6 +86,12 @@ function addClusterOptions(up: Command): void {
         .argParser(parsePoolFlag)
         .conflicts('nodes')
     )
+    .addOption(
+      new Option('--from <export>', 'start as the cluster in this output of `kubectl get` was; repeatable')
+        .argParser((path: string, paths: readonly string[] = []) => [...paths, path])
+        .conflicts('nodes')
+        .implies({ runtime: 'simulated' })
+    )
     .addOption(kubernetesVersionOption())
     .option('--zones <names>', 'spread the nodes over these comma-separated zones of a simulated cloud', parseZones)
     .option('--ephemeral', 'use a temporary data directory that is deleted when the cluster stops')

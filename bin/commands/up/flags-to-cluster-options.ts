@@ -22,6 +22,7 @@ const standInNodesMax = nodesMax['stand-in']
 export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions, GivenManagerFlags {
   readonly timing: TimingName
   readonly nodes: number
+  readonly from?: readonly string[]
   readonly pool?: ClusterOptions['pools']
   readonly zones?: readonly string[]
   readonly stores: number
@@ -87,7 +88,9 @@ export async function clusterOptionsOf(options: UpOptions): Promise<ClusterOptio
   const images = await parseModuleImages(options.image ?? [])
   const listedTokens = readTokenFile(options.tokenAuthFile)
   const settings = await readApiserverSettings(flagsOf(options))
-  const provided = { ...basicOptionsOf(options), ...readApiOptions(options), images, listedTokens, settings }
+  const given = { ...basicOptionsOf(options), ...readApiOptions(options), images, listedTokens, settings }
+  const provided =
+    options.from === undefined ? given : (await import('./export-option.js')).withExport(given, options.from)
   // The version decides which scheduler settings are valid.
   const clusterOptions = { ...provided, kubernetesVersion: versionToStart(provided) }
   return { ...clusterOptions, ...(await readSchedulerOptions(options, clusterOptions)) }

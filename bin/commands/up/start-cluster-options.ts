@@ -52,6 +52,7 @@ export async function readStartOptions({
   flags = [],
   images = [],
   mounts = [],
+  from = [],
   ...options
 }: StartOptions): Promise<ClusterOptions> {
   if (!Array.isArray(mounts) || mounts.some(mount => typeof mount !== 'string'))
@@ -64,6 +65,7 @@ export async function readStartOptions({
     ...flagOptions.flatMap(([name, value]) => toArgs(name, value)),
     ...images.flatMap(image => ('command' in image ? [] : imageArg(image))),
     ...mounts.map(mount => `--mount=${mount}`),
+    ...[from].flat().map(source => `--from=${source}`),
     ...flags
   ]
   const { podDelayMs = 0 } = options
@@ -82,7 +84,8 @@ export async function readStartOptions({
     throw new Error(
       'schedulerConfiguration and schedulerPlugins configure the scheduler, which schedulers: 0 turns off'
     )
-  return { ...parsed, ...passedThrough, ...pools }
+  const combined = { ...parsed, ...passedThrough, ...pools }
+  return parsed.export === undefined ? combined : (await import('./export-option.js')).requireNoConflict(combined)
 }
 
 function parsePools(pools: unknown, args: readonly string[]): ClusterConfig['pools'] {

@@ -2,5 +2,5 @@
 
 export type { PlannedMachine, SimulatedClusterSpec } from './cluster-spec.js'
 export { driftRateMax, Nemesis, type Strike, strandFault } from './nemesis.js'
-export { type FaultOutcome, SimulatedCluster } from './simulated-cluster.js'
+export { type FaultOutcome, type InitialState, SimulatedCluster } from './simulated-cluster.js'
 export { runSteps } from './virtual-time-generator-runner.js'

@@ -45,6 +45,14 @@ export interface SimulatedClusterOptions {
   /** Receives the cluster's history, which is also part of the trace. */
   readonly onHistory?: ((record: HistoryRecord) => void) | undefined
   readonly onMessage?: WorldOptions['onMessage']
+  readonly initialState?: InitialState | undefined
+}
+
+/** The past of a cluster that does not start empty. */
+export interface InitialState {
+  readonly clusterMs: number
+  /** This is called before any actor starts. */
+  writeDisks(world: World): void
 }
 
 /** The result of injecting a fault, with a description of what was done or why it was rejected. */
@@ -71,7 +79,7 @@ export class SimulatedCluster {
   #sentenceOverride: string | undefined
   #faultChangedAtMs = Number.NEGATIVE_INFINITY
 
-  constructor({ cast: spec, seed, observer, onHistory, onMessage }: SimulatedClusterOptions) {
+  constructor({ cast: spec, seed, observer, onHistory, onMessage, initialState }: SimulatedClusterOptions) {
     const { machines, supervisor, resources } = spec
     const sockets = new SimulatedSockets()
     const world = new World({
@@ -84,8 +92,10 @@ export class SimulatedCluster {
       messagePassing,
       onHistory,
       onMessage,
-      observer
+      observer,
+      ...(initialState && { clusterStartMs: initialState.clusterMs })
     })
+    initialState?.writeDisks(world)
     this.world = world
     this.#spec = spec
     for (const machine of machines) if (machine.startsLater !== true) this.startMachine(machine, supervisor)

@@ -12,6 +12,7 @@ import {
   type ClusterTopology,
   defaultClusterConfig,
   leaderElectionError,
+  type MachineSpec,
   type NodeChanges,
   nodesError,
   noNodeChanges,
@@ -37,6 +38,7 @@ import { ClusterRuntime } from './cluster-runtime.js'
 import { dashboardToken } from './control/dashboard.js'
 import { makeDriverFolders } from './csi-dra-directories.js'
 import { type ClusterFacts, readFacts, resumeClusterMs } from './data-dir.js'
+import { withExportedNodes } from './exported-config.js'
 import { heapLimitsOf, storeQuotaOf } from './heap-limits.js'
 import { checkMounts, grantMounts } from './host-mount-validation.js'
 import { keptVolumeLines } from './kept-volumes.js'
@@ -60,6 +62,8 @@ export interface ClusterAssembly {
   readonly runtime: ClusterRuntime
   readonly config: ClusterConfig
   readonly topology: ClusterTopology
+  /** The machines of the topology, with what only their first start has. */
+  readonly initialMachines: readonly MachineSpec[]
   readonly buildTopology: (nodes: NodeChanges) => ClusterTopology
 }
 
@@ -68,11 +72,8 @@ export const historyAddress = 'root/history'
 
 /** Applies defaults to the options and validates them. Errors include advice for the user. */
 export function resolveClusterConfig(options: ClusterOptions): ClusterConfig {
-  const requested: ClusterConfig = {
-    ...defaultClusterConfig,
-    ...pickConfigOptions(options),
-    kubernetesVersion: versionToStart(options)
-  }
+  const given = { ...defaultClusterConfig, ...pickConfigOptions(options), kubernetesVersion: versionToStart(options) }
+  const requested = withExportedNodes(given, options)
   if (requested.etcd === undefined && options.dataDir !== undefined && existsSync(sharedKeysFile(options.dataDir)))
     throw new Error(
       `${options.dataDir} belongs to a member of a cluster on an external etcd: pass its --etcd-servers, or choose another --data-dir`
@@ -149,7 +150,8 @@ export async function assembleCluster(
   const facts = (await membership?.join(dataDir, stored.facts, port, credentials)) ?? stored.facts
   const member = membership?.number
   const nodes = withRangesRecorded(config, { nodeChanges: facts.nodes ?? noNodeChanges, member })
-  const metadata = { ...facts, nodes }
+  const source = options.export
+  const metadata = { ...facts, nodes, ...(source && { exportedNodes: source.nodes, clusterMs: source.takenAtMs }) }
   const token = pki === undefined ? '' : dashboardToken(pki)
   const provided = {
     ...environmentOf(resources, options, credentials, token),
@@ -159,7 +161,9 @@ export async function assembleCluster(
     ...(membership && { member: membership.number, startId: membership.startId }),
     routed: addresses.routed,
     isAdvertised: addresses.isAdvertised,
-    ...(runc !== undefined && { runc })
+    ...(runc !== undefined && { runc }),
+    // The pods of an export take as long to start as in the simulator.
+    ...(config.exportedNodes !== undefined && { listenAfterMs: 0 })
   }
   const topologyOf = (nodeChanges: NodeChanges): ClusterTopology =>
     buildTopology(withAddedImages(config, dataDir), {
@@ -168,6 +172,17 @@ export async function assembleCluster(
       controllers: readAddedControllers(dataDir)
     })
   const topology = topologyOf(nodes)
+  const { machines } = topology
+  const initialMachines =
+    source === undefined
+      ? machines
+      : (await import('./backup/restore-export.js')).writeExport(source, {
+          dataDir,
+          facts: metadata,
+          config,
+          addresses,
+          machines
+        })
   for (const line of nodeChangeLines(config, nodes, member)) progress(line)
   for (const line of keptVolumeLines(dataDir, topology)) progress(line)
   makeDriverFolders(topology, config.kubeletRoot)
@@ -193,6 +208,7 @@ export async function assembleCluster(
     runtime,
     config,
     topology,
+    initialMachines,
     buildTopology: topologyOf
   }
 }

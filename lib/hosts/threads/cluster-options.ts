@@ -1,11 +1,14 @@
 // The options for starting a cluster, such as its size, data directory and ports.
 
 import { type ClusterConfig, defaultClusterConfig } from '../../kubernetes/topology/index.js'
+import type { ClusterExport } from '../../tools/exports/index.js'
 import type { ProvidedCredentials } from './pki/credentials.js'
 
 export interface ClusterOptions extends Partial<ClusterConfig> {
   /** If undefined, a temporary directory is used and removed with the cluster. */
   readonly dataDir?: string
+  /** The new cluster starts as this one was. Its data directory must be new. */
+  readonly export?: ClusterExport
   /** Skips the system calls that sync `dataDir`, as etcd's `--unsafe-no-fsync` does. */
   readonly skipsSyncs?: boolean
   /** The first port to try for the API. If it is taken, the next free port is used. */

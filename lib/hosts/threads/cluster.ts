@@ -7,6 +7,7 @@ import {
   type ClusterTopology,
   clusterSupervisor,
   isSharedCluster,
+  type MachineSpec,
   metricsPortsOf,
   type NodeChanges,
   noNodeChanges,
@@ -210,13 +211,17 @@ export class Cluster implements ControlledCluster {
           )
         }
       })
-      cluster = new Cluster(
-        await assembleCluster(resources, membership?.shape ?? config, options, stopping.signal, membership),
-        stopping
+      const assembly = await assembleCluster(
+        resources,
+        membership?.shape ?? config,
+        options,
+        stopping.signal,
+        membership
       )
+      cluster = new Cluster(assembly, stopping)
       resolveCreated(cluster)
       if (options.keepsHistory === true) await cluster.#startHistory()
-      await cluster.#startActors()
+      await cluster.#startActors(assembly.initialMachines)
       options.onProgress?.(
         `${cluster.topology.machines.length - 1} machines ${cluster.#startupOrder.deferredNodes.size > 0 ? 'start' : 'started'}`
       )
@@ -233,9 +238,9 @@ export class Cluster implements ControlledCluster {
     await this.runtime.startInMain(historyAddress, this.#history.actor)
   }
 
-  async #startActors(): Promise<void> {
+  async #startActors(machines: readonly MachineSpec[]): Promise<void> {
     const { deferredNodes } = this.#startupOrder
-    const children = this.topology.machines.map(machine => ({
+    const children = machines.map(machine => ({
       ...supervisorSpec(machine),
       ...(deferredNodes.has(machine.name) && { onDemand: true })
     }))

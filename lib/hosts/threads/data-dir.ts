@@ -16,7 +16,7 @@ import {
   serveControlInDataDir
 } from '../../io/control/node/index.js'
 import { hasOwnNetwork } from '../../io/network/index.js'
-import type { NodeChanges } from '../../kubernetes/topology/index.js'
+import type { NodeChanges, NodeSpec } from '../../kubernetes/topology/index.js'
 import {
   ignoreStateFolder,
   needsAccessList,
@@ -58,6 +58,8 @@ export interface ClusterFacts {
   readonly hasRealVolumes?: true | undefined
   /** Earlier releases wrote this only once a node was added or removed. */
   readonly nodes?: NodeChanges
+  /** The nodes of the export from which the cluster was created. */
+  readonly exportedNodes?: readonly NodeSpec[]
   /** The id in the cluster record of the external etcd that this directory was last used with. */
   readonly memberOf?: string
   /** Set if the clock was advanced or scaled while the cluster used an external etcd. */

@@ -1,4 +1,4 @@
-// Chooses the Kubernetes version to start: the option first, then the environment, then the data directory.
+// Chooses the Kubernetes version to start: the option first, then the environment, then the export or the data directory.
 
 import {
   defaultVersion,
@@ -21,10 +21,15 @@ export function versionInEnvironment(): KubernetesVersion | undefined {
 }
 
 /** This writes nothing. It throws if the data directory cannot be used with the requested version. */
-export function versionToStart({ kubernetesVersion, dataDir, etcd }: ClusterOptions): KubernetesVersion {
+export function versionToStart({
+  kubernetesVersion,
+  dataDir,
+  etcd,
+  export: source
+}: ClusterOptions): KubernetesVersion {
   const requested = kubernetesVersion ?? versionInEnvironment()
   const metadata = dataDir === undefined ? undefined : readFacts(dataDir)
-  if (metadata === undefined) return requested ?? defaultVersion
+  if (metadata === undefined || source !== undefined) return requested ?? source?.kubernetesVersion ?? defaultVersion
   const stored = String(metadata.kubernetesVersion ?? defaultVersion)
   // With an external etcd, the data is not in this directory, so the cluster record in etcd decides instead (see
   // `members/membership-record-and-join-rules.ts`).

@@ -69,6 +69,8 @@ export interface ControllerMetadata {
 export interface ControllerDefinition extends ControllerMetadata {
   /** The controller runs only if this feature gate is enabled. */
   readonly gate?: Feature
+  /** `--controllers` selects it only by its name, and not with `*`. */
+  readonly isDisabledByDefault?: true
   /** The controller is started when an object that matches one of these triggers appears. */
   readonly startTriggers: readonly StartTrigger[]
   /** The names of other controllers that this one will need. They are started at the same time. */

@@ -17,11 +17,11 @@ export function select(
     const names = definitions.map(({ name }) => name).sort()
     return { ok: false, problem: `no controller is called ${unknown}; there are ${names.join(', ')}` }
   }
-  const isEnabled = ({ name }: ControllerDefinition): boolean => {
+  const isEnabled = ({ name, isDisabledByDefault }: ControllerDefinition): boolean => {
     const explicit = requested.find(
       entry => entry !== '*' && normalizeName(entry.replace(/^-/, '')) === normalizeName(name)
     )
-    return explicit === undefined ? requested.includes('*') : !explicit.startsWith('-')
+    return explicit === undefined ? requested.includes('*') && isDisabledByDefault !== true : !explicit.startsWith('-')
   }
   return { ok: true, selected: definitions.filter(isEnabled) }
 }

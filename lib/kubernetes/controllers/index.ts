@@ -9,6 +9,7 @@ import { certificateApprovingController } from './certificates/approver.js'
 import { certificateCleaner, podCertificateCleaner } from './certificates/cleaner.js'
 import { certificateSigningController } from './certificates/signing.js'
 import { trustBundlePublisher } from './certificates/trust-bundle-publisher.js'
+import { cloudDiskController } from './cloud/cloud-disks.js'
 import { cloudNodeController } from './cloud/cloud-node.js'
 import type { ControllerDefinition } from './controller-framework.js'
 import { type ControllerSelection, select } from './controllers-flag.js'
@@ -87,6 +88,7 @@ export const controllers: readonly ControllerDefinition[] = [
   nodeDevicesController,
   deviceTaintEvictionController,
   cloudNodeController,
+  cloudDiskController,
   volumeAttacher,
   unusedClaimController,
   storageProtectionController

@@ -3,6 +3,7 @@
 
 export { zoneLabel } from '../names/index.js'
 export { clusterSupervisor, dashboard, rootSupervisor } from './actor-addresses.js'
+export { withCloudDisks } from './cloud-disks.js'
 export { type ClusterConfig, defaultClusterConfig, isSharedCluster } from './cluster-config.js'
 export { cpusRange } from './cpus.js'
 export { leaderElectionError, leaderElectionRangeMs } from './leader-election.js'

@@ -17,5 +17,8 @@ export const attachmentName = ({ spec: { csi } }: PersistentVolume, node: string
 /** Returns the name that identifies the volume in a Node's status. */
 export const uniqueVolumeName = (driver: string, handle: string): string => `kubernetes.io/csi/${driver}^${handle}`
 
+/** Guesses from its name whether a driver serves file shares, which many nodes can use without attaching them. */
+export const isFileShareDriver = (name: string): boolean => /nfs|efs|file|cephfs|smb|gluster|fuse/.test(name)
+
 /** A driver without a CSIDriver object requires attachment by default. */
 export const requiresAttach = (driver: CSIDriver | undefined): boolean => driver?.spec.attachRequired !== false

@@ -1,7 +1,14 @@
 // Pure functions that relate pods, claims and volumes. They are shared by the PersistentVolume controller, the
 // scheduler and kubelets, which must agree on them.
 
-export { attachmentName, hashedCsiName, hexHash, requiresAttach, uniqueVolumeName } from './attachment-names.js'
+export {
+  attachmentName,
+  hashedCsiName,
+  hexHash,
+  isFileShareDriver,
+  requiresAttach,
+  uniqueVolumeName
+} from './attachment-names.js'
 export {
   claimKeyOf,
   classNameOf,

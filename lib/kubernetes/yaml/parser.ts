@@ -37,8 +37,9 @@ export type YamlNode = ScalarNode | CollectionNode | AliasNode
 /**
  * Receives each item of a list as soon as it is parsed, and may throw to stop the parser. `ancestors` begins with the
  * document's root and ends with the list. They are incomplete: each map ends with the key whose value is being parsed.
+ * If it returns `taken`, the tree does not keep the item, and the limit on its values begins anew.
  */
-export type ListItemListener = (item: YamlNode, ancestors: readonly CollectionNode[]) => void
+export type ListItemListener = (item: YamlNode, ancestors: readonly CollectionNode[]) => 'taken' | undefined
 
 /** Parses the documents lazily. Throws at the first syntax error, with its line number. */
 export function* parseYamlTrees(
@@ -191,7 +192,10 @@ class Parser {
     if (++this.#valueCount > valuesMax)
       throw YamlError.fromScanner(value.line, `exceeded max number of ${valuesMax} values`)
     items.push(value)
-    if (this.#openCollections.at(-1)?.type === 'list') this.#onListItem?.(value, this.#openCollections)
+    if (this.#openCollections.at(-1)?.type !== 'list') return
+    if (this.#onListItem?.(value, this.#openCollections) !== 'taken') return
+    items.pop()
+    this.#valueCount = 0
   }
 
   /** Parses a node, or returns an empty scalar if the next token is one of `ends`. */

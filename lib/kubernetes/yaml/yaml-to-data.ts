@@ -61,6 +61,9 @@ export function* readYamlDocuments(
   }
 }
 
+/** Converts a part of a document that a `ListItemListener` has received. */
+export const valueOfNode = (node: YamlNode): unknown => new YamlReader().value(node)
+
 /** Formats plain data as YAML, such that YAML 1.1 and 1.2 parsers read the same strings, numbers and booleans. */
 export function formatYaml(value: unknown): string {
   const document = new Document(value, { version: '1.1', customTags: withoutMerge, sortMapEntries: true })

@@ -2,3 +2,7 @@
 // This folder does no I/O; `node` reads the files.
 
 export type { ClusterExport, ObjectName } from './cluster-export.js'
+export { findOptionConflict } from './option-conflicts.js'
+export { type ParsedExport, parseExport } from './parser.js'
+export { type RestoredExport, restoreExport } from './restore/restore.js'
+export { type SchemaLoader, toClusterExport } from './to-cluster-export.js'

@@ -5,6 +5,7 @@ export { type ApplyMethod, applyRequestOf, fallbackAfter } from './apply.js'
 export { hasDeletePolicy, inInstallOrder, isInstalled, isTransientHook } from './install-order.js'
 export {
   describeRejection,
+  errorAt,
   groupByFile,
   inNamespace,
   locationOf,
@@ -17,5 +18,6 @@ export {
 } from './manifest.js'
 export { ObjectLimit, TooManyObjectsError } from './object-limit.js'
 export { parseDocuments, parseManifests, toManifests } from './parser.js'
+export { referencesOf } from './references.js'
 export { apisDefinedBy, servedApis } from './served-apis.js'
 export { describeSyntaxError, rejectPlaceholderImage } from './text-mistakes.js'

@@ -20,6 +20,7 @@ export function parseDocuments(text: string, file: string, limit?: ObjectLimit):
   let objectCount = 0
   const countItem: ListItemListener = (item, ancestors) => {
     if (isListedObject(item, ancestors)) limit?.requireRoom(++objectCount)
+    return undefined
   }
   try {
     for (const document of iterateNonEmptyDocuments(separateJsonObjects(text), countItem)) {

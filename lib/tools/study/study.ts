@@ -10,6 +10,7 @@ import {
   type ControllerLoader,
   type Experiment,
   ExperimentError,
+  type ExportLoader,
   type FileLoader,
   manifestsOf,
   nearestLine,
@@ -56,6 +57,7 @@ export interface Study {
 interface Loaders {
   readonly load: FileLoader
   readonly loadController: ControllerLoader
+  readonly loadExport: ExportLoader
   loadText(name: string): string
 }
 
@@ -138,6 +140,14 @@ const combine = (fields: readonly [string, readonly unknown[]][]): Assignment[][
 const isOfObject = ({ path }: Assignment): boolean => /^[^.[]+\//.test(path)
 const copyOf = (value: unknown): unknown => JSON.parse(JSON.stringify(value))
 
+/** An export can be large and does not change, so the variants share it. */
+let lastExport: { readonly json: string; readonly value: ReturnType<ExportLoader> } | undefined
+
+function parseExport(json: string): ReturnType<ExportLoader> {
+  if (lastExport?.json !== json) lastExport = { json, value: JSON.parse(json) }
+  return lastExport.value
+}
+
 function readWith(
   source: StudySource,
   assignments: readonly Assignment[],
@@ -158,7 +168,8 @@ function readWith(
       (name, options) =>
         JSON.parse(load(`${options.kubernetesVersion} ${name}`, loaders => loaders.load(name, options))),
       name => JSON.parse(load(`text ${name}`, loaders => loaders.loadText(name))),
-      name => JSON.parse(load(`controller ${name}`, loaders => loaders.loadController(name)))
+      name => JSON.parse(load(`controller ${name}`, loaders => loaders.loadController(name))),
+      names => parseExport(load(`export ${names}`, loaders => loaders.loadExport(names)))
     )
   )
   for (const assignment of assignments.filter(isOfObject))

@@ -465,6 +465,24 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: ['lib/runtime/std', ...of('kubernetes', 'feature-gates object'), 'lib/tools/manifests'],
     node: true
   },
+  'lib/tools/exports': {
+    imports: [
+      'lib/runtime/std',
+      'lib/store/mvcc',
+      ...of('kubernetes', 'feature-gates names object yaml kinds network container-environment volumes topology'),
+      'lib/tools/manifests'
+    ],
+    types: ['lib/kubernetes/kubelet']
+  },
+  'lib/tools/exports/node': {
+    imports: [
+      'lib/runtime/std',
+      'lib/io/resources/node',
+      ...of('kubernetes', 'feature-gates object'),
+      ...of('tools', 'manifests manifests/node exports')
+    ],
+    node: true
+  },
   'lib/tools/findings': { imports: ['lib/runtime/std'] },
   'lib/tools/findings/node': { imports: ['lib/runtime/std', 'lib/tools/findings'], node: true },
   'lib/tools/checkers': { imports: [...base, 'lib/runtime/trace', ...of('store', 'storage mvcc'), ...api] },
@@ -507,6 +525,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/tools/chaos/experiment': {
     imports: [
+      'lib/tools/exports',
       'lib/store/operations',
       'lib/runtime/trace',
       'lib/observability/history/why',
@@ -598,6 +617,7 @@ export const layout: Readonly<Record<string, Folder>> = {
 
   'lib/tools/chaos/runner': {
     imports: [
+      'lib/tools/exports/node',
       'lib/io/api-transport/node',
       'lib/runtime/pool',
       'lib/runtime/trace',
@@ -717,9 +737,10 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/hosts/simulator/experiment': {
     imports: [
+      'lib/tools/exports',
       ...of('store', 'operations member'),
       'lib/kubernetes/container-environment',
-      ...of('kubernetes', 'names volumes network'),
+      ...of('kubernetes', 'names network'),
       ...of('containers', 'runtime simulated'),
       ...base,
       ...of('kubernetes', 'feature-gates health client kubelet object'),
@@ -793,6 +814,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/hosts/threads': {
     imports: [
+      ...of('tools', 'exports exports/node'),
       'lib/hosts/threads/namespaces',
       ...realPorts,
       'lib/runtime/protobuf',
@@ -880,6 +902,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   bin: {
     imports: [
+      ...of('tools', 'exports exports/node'),
       'lib/store/operations',
       'lib/tools/manifests',
       ...component,

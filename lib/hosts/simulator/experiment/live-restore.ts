@@ -111,7 +111,7 @@ const stoppedDiskOf = (volume: SimVolume): StoppedDisk => ({
   }
 })
 
-function writeMember(volume: SimVolume, { fileName, pieces, log }: RestoredMember): void {
+export function writeMember(volume: SimVolume, { fileName, pieces, log }: RestoredMember): void {
   volume.loseFiles('folder')
   volume.begin(fileName)
   for (const piece of pieces) volume.appendTo(fileName, piece)

@@ -29,7 +29,8 @@ import {
   nodesError,
   noNodeChanges,
   type PoolState,
-  proberArgsOf
+  proberArgsOf,
+  withCloudDisks
 } from '../../../kubernetes/topology/index.js'
 import { ClusterHistory, ObjectRecorder } from '../../../observability/history/cluster/index.js'
 import { answerQuestion, componentsInTrace, type Explanation } from '../../../observability/history/why/index.js'
@@ -61,7 +62,7 @@ import {
   tickMs
 } from '../../../tools/chaos/experiment/index.js'
 import type { Probe, ProbeCallResult } from '../../../tools/chaos/probe/index.js'
-import { serveCloudDisks } from './cloud-disks.js'
+import { startFromExport } from './exported-cluster.js'
 import { NodeStates } from './node-states.js'
 import { PodServers } from './pod-servers.js'
 import { ProbeRelay } from './probe-relay.js'
@@ -149,14 +150,21 @@ export class SimulatedHost implements ExperimentHost {
     {
       cluster,
       simulator,
+      export: exported,
       controllers: ownControllers = []
-    }: Pick<Experiment, 'cluster' | 'simulator'> & Partial<Pick<Experiment, 'controllers'>>,
+    }: Pick<Experiment, 'cluster' | 'simulator' | 'export'> & Partial<Pick<Experiment, 'controllers'>>,
     { cast, loadControllerSupervisor, seed, record, onHistory, observing, injectFault }: SimulateExperimentOptions
   ) {
     this.trace = record
     this.#injectFault = injectFault ?? (fault => this.injectOwn(fault))
     this.#loadControllerSupervisor = loadControllerSupervisor
-    const config = { ...defaultClusterConfig, ...cluster, runtime: 'simulated', unknownImages: 'simulate' } as const
+    const config = {
+      ...defaultClusterConfig,
+      ...cluster,
+      exportedNodes: exported?.nodes,
+      runtime: 'simulated',
+      unknownImages: 'simulate'
+    } as const
     const poolsError = nodesError(config)
     if (poolsError !== undefined) throw new Error(poolsError)
     this.timing = config.timing
@@ -164,10 +172,12 @@ export class SimulatedHost implements ExperimentHost {
       versionedResourceName(config.kubernetesVersion, 'schemas.json')
     ) as Uint8Array
     const { listenAfterMs = 0, hasCloudDisks = false } = simulator ?? {}
-    const controllers = hasCloudDisks ? ['-local-path-provisioner', ...config.controllers] : config.controllers
+    const controllers =
+      hasCloudDisks || exported !== undefined ? withCloudDisks(config.controllers) : config.controllers
     const planMachines = (nodeChanges: NodeChanges) =>
       buildTopology({ ...config, controllers }, { ...networkedEnvironment, listenAfterMs, nodeChanges }).machines
     const machines = planMachines(noNodeChanges)
+    const restored = exported && startFromExport(exported, config, this.schemas(), machines)
     this.objectRecorder = new ObjectRecorder(traceRecord => {
       this.#objects.record(traceRecord)
       record?.(traceRecord)
@@ -180,8 +190,9 @@ export class SimulatedHost implements ExperimentHost {
     const isObserved = record !== undefined || onHistory !== undefined
     const controllerMachines = ownControllers.map(({ definition }) => planControllerMachine(definition.name))
     this.cluster = new SimulatedCluster({
-      cast: { ...cast, machines: [...machines, ...controllerMachines] },
+      cast: { ...cast, machines: [...(restored?.machines ?? machines), ...controllerMachines] },
       seed,
+      initialState: restored?.initialState,
       onHistory,
       ...(isObserved
         ? { observer: { ...observing, record: handleRecord, message: handleMessage } }
@@ -204,7 +215,6 @@ export class SimulatedHost implements ExperimentHost {
       .flatMap(({ children }) => children)
       .filter(({ actor }) => actor === 'apiserver')
       .map(({ address }) => address)
-    if (hasCloudDisks) serveCloudDisks(this.cluster, this.#objects)
     this.cluster.injector.listen(({ record: { targets } }) => {
       this.#faults = undefined
       this.#isApiFaulty ||= targets.some(target => this.#mayAffectApi(target))

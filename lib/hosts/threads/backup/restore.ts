@@ -47,7 +47,7 @@ export async function restoreBackup(file: string, options: RestoreOptions) {
   const clusterId = nanoid(12)
   try {
     requireNoCluster(dataDir) // One may have been created while the backup was read.
-    writeClusterOrNothing({ id: clusterId, kubernetesVersion, mvcc: content.mvcc }, options)
+    writeOrLeaveNothing(dataDir, () => writeCluster({ id: clusterId, kubernetesVersion, mvcc: content.mvcc }, options))
   } finally {
     await release()
   }
@@ -63,12 +63,12 @@ function requireNoCluster(dataDir: string): void {
 }
 
 /** What a failed attempt left behind would make the next one look like a restore over a cluster. */
-function writeClusterOrNothing(cluster: NewCluster, options: RestoreOptions): void {
+export function writeOrLeaveNothing(dataDir: string, write: () => void): void {
   try {
-    writeCluster(cluster, options)
+    write()
   } catch (error) {
-    for (const name of clusterEntries) fs.rmSync(path.join(options.dataDir, name), { recursive: true, force: true })
-    throw explainFullDisk(error, options.dataDir)
+    for (const name of clusterEntries) fs.rmSync(path.join(dataDir, name), { recursive: true, force: true })
+    throw explainFullDisk(error, dataDir)
   }
 }
 

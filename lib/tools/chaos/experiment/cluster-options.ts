@@ -55,6 +55,7 @@ export const clusterOptions = {
   timing: { type: timingNames, simulator: 'always' },
   nodes: { type: { min: 0, max: nodesMax.simulated }, simulator: 'always' },
   pools: { type: 'pools', simulator: 'always' },
+  from: { type: 'paths', simulator: 'always' },
   nodeCapacity: { type: 'map', simulator: 'validated' },
   zones: { type: 'list', simulator: 'always' },
   cpus: { type: cpusRange, simulator: 'always' },

@@ -19,6 +19,7 @@ import {
   withinMsDefault
 } from './experiment.js'
 import { podCountOf, podsMax } from './experiment-size.js'
+import { type ExportLoader, readExportField } from './export-parser.js'
 import { validateMeasures } from './measure-parser.js'
 import { readProbeWithBounds } from './probe-parser.js'
 import { readSeries } from './series/series-parser.js'
@@ -38,9 +39,16 @@ export function readExperiment(
   text: string,
   load: FileLoader,
   loadText?: TextLoader,
-  loadController?: ControllerLoader
+  loadController?: ControllerLoader,
+  loadExport?: ExportLoader
 ): Experiment {
-  return readExperimentDocument({ file, text, document: parseDocument(file, text) }, load, loadText, loadController)
+  return readExperimentDocument(
+    { file, text, document: parseDocument(file, text) },
+    load,
+    loadText,
+    loadController,
+    loadExport
+  )
 }
 
 /** Validates a document that may differ from the file's text, which only provides the line numbers. */
@@ -48,7 +56,8 @@ export function readExperimentDocument(
   { file, text, document }: { readonly file: string; readonly text: string; readonly document: object },
   load: FileLoader,
   loadText?: TextLoader,
-  loadController?: ControllerLoader
+  loadController?: ControllerLoader,
+  loadExport?: ExportLoader
 ): Experiment {
   const fields = new ConfigReader(document)
   const lines = lineNumbersByPath(text)
@@ -57,7 +66,8 @@ export function readExperimentDocument(
   const question = fields.text('question').trim()
   const answer = fields.text('answer').trim()
   const ownSeed = fields.has('seed') ? fields.whole('seed', 0, { min: 0, max: 2 ** 32 - 1 }) : undefined
-  const cluster = fields.has('cluster') ? readCluster(fields.map('cluster')) : undefined
+  const written = fields.has('cluster') ? readCluster(fields.map('cluster')) : undefined
+  const { cluster, export: exported } = readExportField(fields, written, loadExport)
   const reader = new StepReader(load, fields.names, cluster?.kubernetesVersion)
   const experiment: Experiment = {
     file,
@@ -65,6 +75,7 @@ export function readExperimentDocument(
     answer,
     seed: ownSeed,
     cluster,
+    ...(exported && { export: exported }),
     simulator: fields.has('simulator') ? readSimulator(fields.map('simulator')) : undefined,
     manifests: reader.manifests(fields, 'manifests'),
     controllers: readControllers(fields, loadController),

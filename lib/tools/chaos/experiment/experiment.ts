@@ -4,6 +4,7 @@
 import type { Fault } from '../../../faults/index.js'
 import type { ClusterConfig, NewController } from '../../../kubernetes/topology/index.js'
 import type { StoreOperation } from '../../../store/operations/index.js'
+import type { ClusterExport } from '../../exports/index.js'
 import type { Manifest as ParsedManifest } from '../../manifests/index.js'
 import type { Probe, percentiles } from '../probe/index.js'
 import type { ExperimentCondition, ObjectSelection } from './expected-condition.js'
@@ -15,6 +16,8 @@ export interface Experiment {
   readonly seed: number | undefined
   /** If undefined, the experiment can run in any cluster, including a running one. */
   readonly cluster: ExperimentClusterConfig | undefined
+  /** The export that `cluster.from` names. */
+  readonly export?: ClusterExport | undefined
   /**
    * A note for the report. It is present if the experiment runs in an existing cluster although it specifies `cluster`
    * (see `reuse-dashboard-cluster.ts`).
@@ -61,6 +64,7 @@ export interface SimulatorModel {
  */
 export interface ExperimentClusterConfig extends Partial<ClusterConfig> {
   readonly seed?: number
+  readonly from?: string | readonly string[]
 }
 
 /** An element of the file: its path, such as `steps[2].together[0]`, and its name in the report. */

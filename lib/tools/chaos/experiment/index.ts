@@ -52,6 +52,7 @@ export {
   readWorkloadFile
 } from './experiment-file-parser.js'
 export { estimateMemoryMb } from './experiment-size.js'
+export type { ExportLoader } from './export-parser.js'
 export { HealthCheck } from './health-check.js'
 export { renderHtmlReport } from './html-report.js'
 export { install, isWebhookConfiguration } from './installer.js'

@@ -3,6 +3,7 @@
 import { statSync } from 'node:fs'
 import * as path from 'node:path'
 import { isMap } from '../../../kubernetes/object/index.js'
+import { readExport } from '../../exports/node/index.js'
 import {
   type Manifest,
   ObjectLimit,
@@ -17,6 +18,7 @@ import {
   type ControllerLoader,
   type Experiment,
   ExperimentError,
+  type ExportLoader,
   type FileLoader,
   fileBytesMax,
   objectsMax,
@@ -81,13 +83,19 @@ const controllerLoaderBeside =
   name =>
     readController(pathBeside(file, name))
 
+const exportLoaderBeside =
+  (file: string): ExportLoader =>
+  names =>
+    readExport(names.map(name => (name === '-' ? name : pathBeside(file, name))))
+
 export function readExperimentFile(file: string, reader: ManifestReader): Experiment {
   const experiment = readExperiment(
     file,
     readSmallFile(file),
     manifestLoaderBeside(file, reader),
     loaderBeside(file),
-    controllerLoaderBeside(file)
+    controllerLoaderBeside(file),
+    exportLoaderBeside(file)
   )
   reader.rejectUnusedValues()
   return experiment
@@ -97,7 +105,8 @@ export function readStudyFile(file: string, reader: ManifestReader): Study {
   const loaders = {
     load: manifestLoaderBeside(file, reader),
     loadText: loaderBeside(file),
-    loadController: controllerLoaderBeside(file)
+    loadController: controllerLoaderBeside(file),
+    loadExport: exportLoaderBeside(file)
   }
   const study = readStudy(file, readSmallFile(file), loaders)
   reader.rejectUnusedValues()

@@ -13,14 +13,21 @@ import {
   withoutServerFields
 } from '../index.js'
 
+interface SizeLimit {
+  readonly bytesMax: number
+  readonly subject: string
+}
+
 /** The largest bundles of CRDs have about 20 MiB. */
 export const sourceBytesMax = 64 << 20
+const manifestsLimit: SizeLimit = { bytesMax: sourceBytesMax, subject: 'manifests' }
 const chunkBytes = 64 << 10
 const pipePollMs = 10
 const kustomizations = ['kustomization.yaml', 'kustomization.yml', 'Kustomization']
 const cachedLengthMin = 32 << 10
 const cacheLengthMax = 16 << 20
 const manifestsByText = new Map<string, readonly Manifest[]>()
+const pipedBytes = new Map<string, Buffer>()
 
 export const describeSource = (source: string): string => (source === '-' ? 'standard input' : source)
 export const isKustomization = (file: string): boolean => /^(kustomization\.ya?ml|Kustomization)$/i.test(basename(file))
@@ -57,22 +64,38 @@ function readChunk(descriptor: number): Buffer {
     }
 }
 
-/** `-` is standard input. */
-export function readText(source: string): string {
+/** `-` is standard input. A pipe can be read again, because its bytes are kept. */
+export function readText(source: string, limit: SizeLimit = manifestsLimit): string {
   if (source === '-' && isatty(0))
     throw new Error('standard input is a terminal: pipe the manifests into the command, or name a file')
+  const stats = source === '-' ? undefined : fs.statSync(source)
+  try {
+    if (stats?.isFile() === true) requireSize(stats.size, limit)
+    const bytes =
+      stats?.isFile() === true
+        ? fs.readFileSync(source)
+        : pipedBytes.getOrInsertComputed(source, () => readPipe(source, limit))
+    requireSize(bytes.length, limit)
+    return decodeTextFile(bytes)
+  } catch (error) {
+    throw new Error(`${describeSource(source)}: ${(error as Error).message}`)
+  }
+}
+
+function requireSize(bytes: number, { bytesMax, subject }: SizeLimit): void {
+  if (bytes > bytesMax) throw new Error(`it is larger than ${bytesMax >> 20} MiB, the limit for ${subject}`)
+}
+
+function readPipe(source: string, limit: SizeLimit): Buffer {
   const descriptor = source === '-' ? 0 : fs.openSync(source, 'r')
   try {
     const chunks: Buffer[] = []
     for (let bytes = 0, chunk = readChunk(descriptor); chunk.length > 0; chunk = readChunk(descriptor)) {
       bytes += chunk.length
-      if (bytes > sourceBytesMax)
-        throw new Error(`it is larger than ${sourceBytesMax >> 20} MiB, the limit for manifests`)
+      requireSize(bytes, limit)
       chunks.push(chunk)
     }
-    return decodeTextFile(Buffer.concat(chunks))
-  } catch (error) {
-    throw new Error(`${describeSource(source)}: ${(error as Error).message}`)
+    return Buffer.concat(chunks)
   } finally {
     if (source !== '-') fs.closeSync(descriptor)
   }

@@ -4,10 +4,12 @@ export {
   describeSource,
   findKustomization,
   isChart,
+  isFolder,
   isKustomization,
   manifestPathsIn,
   readText,
-  readYamlFile
+  readYamlFile,
+  subfoldersOf
 } from './files.js'
 export { onlyListsResources } from './kustomization.js'
 export { ManifestReader } from './reader.js'

@@ -1,19 +1,11 @@
 // Builds the objects that pods refer to, but that live elsewhere: Secrets, ConfigMaps, accounts and classes.
 
-import type { Container, PodDisruptionBudget } from '../../../../kubernetes/kinds/index.js'
+import type { PodDisruptionBudget } from '../../../../kubernetes/kinds/index.js'
 import { cloneJson } from '../../../../kubernetes/object/index.js'
 import { setOwn } from '../../../../runtime/std/index.js'
-import type { ManifestObject } from '../../../manifests/index.js'
+import { type ManifestObject, referencesOf } from '../../../manifests/index.js'
 import { isCoveredBy, objectName } from '../../diagnosis/index.js'
 import { podSpecOf, type ScenarioSettings } from '../application.js'
-
-interface Reference {
-  readonly name?: string
-  readonly secretName?: string
-  readonly optional?: boolean
-  readonly key?: string
-  readonly items?: readonly { readonly key?: string }[]
-}
 
 const keptJobsDefault = 3
 const clusterScopedKinds = ['PriorityClass', 'RuntimeClass', 'StorageClass', 'PersistentVolume']
@@ -113,16 +105,6 @@ export function inputsOf(object: ManifestObject): string[] {
     )
   ]
   return [...new Set(names)]
-}
-
-function referencesOf(spec: ManifestObject['spec'], source: 'secret' | 'configMap'): Reference[] {
-  const containers: Container[] = [...(spec.initContainers ?? []), ...spec.containers]
-  const volumes: ManifestObject[] = spec.volumes ?? []
-  return [
-    ...containers.flatMap(({ env }) => env ?? []).map(({ valueFrom }) => valueFrom?.[`${source}KeyRef`]),
-    ...containers.flatMap(({ envFrom }) => envFrom ?? []).map(from => from[`${source}Ref`]),
-    ...volumes.flatMap(volume => volume.projected?.sources ?? volume).map(volume => volume[source])
-  ].filter(reference => reference && reference.optional !== true)
 }
 
 /** A CronJob leaves the pods of its last runs behind, and a budget that selects them counts them. */

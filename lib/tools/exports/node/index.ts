@@ -1,0 +1,3 @@
+// Reads an export from files.
+
+export { isExport, loadSchemas, readExport } from './reader.js'

@@ -1,0 +1,105 @@
+// Reads an export from files, folders and pipes. The folder of `kubectl cluster-info dump` has a subfolder for each
+// namespace.
+
+import { existsSync, statSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { readResource } from '../../../io/resources/node/port.js'
+import { versionedResourceName } from '../../../kubernetes/feature-gates/index.js'
+import { parseSchemas } from '../../../kubernetes/object/index.js'
+import {
+  describeSource,
+  findKustomization,
+  isChart,
+  isFolder,
+  isKustomization,
+  manifestPathsIn,
+  readText,
+  subfoldersOf
+} from '../../manifests/node/index.js'
+import { type ClusterExport, type ParsedExport, parseExport, type SchemaLoader, toClusterExport } from '../index.js'
+
+interface ExportFile {
+  readonly name: string
+  readonly text: string
+}
+
+/** This is what kubectl prints as JSON for about 20,000 pods. */
+const limit = { bytesMax: 400 << 20, subject: 'an export' }
+const folderDepthMax = 2
+const mentionsNode = /kind['"]?: *['"]?Node(List)?\b/
+const hasList = /^items:|^ *"items":/m
+const archivePattern = /\.(gz|tgz|xz|zst|bz2|zip|tar)$/i
+
+let lastRead: { readonly key: string; readonly value: ClusterExport } | undefined
+
+export const loadSchemas: SchemaLoader = version =>
+  parseSchemas(readResource(versionedResourceName(version, 'schemas.json')))
+
+/** Throws an error that says what to do. */
+export function readExport(sources: readonly string[]): ClusterExport {
+  for (const source of sources) {
+    if (source !== '-' && !existsSync(source)) throw new Error(`${source} not found in ${process.cwd()}`)
+    if (archivePattern.test(source)) throw new Error(`${source} is compressed or an archive: unpack it first`)
+  }
+  return remember(sources, () => toClusterExport(parseFiles(readFiles(sources)), loadSchemas))
+}
+
+/** Whether the sources have a Node, and so are neither manifests nor an experiment. It throws for a damaged export. */
+export function isExport(sources: readonly string[]): boolean {
+  if (!sources.every(isPlain)) return false
+  let files: ExportFile[]
+  try {
+    files = readFiles(sources)
+  } catch (error) {
+    if (/the limit for an export/.test((error as Error).message)) throw error
+    return false // The reader of manifests reports the same problem, if it concerns a file that it needs.
+  }
+  const candidates = files.filter(({ text }) => mentionsNode.test(text))
+  if (candidates.length === 0) return false
+  let parsed: ParsedExport
+  try {
+    parsed = parseFiles(files)
+  } catch (error) {
+    // Only what kubectl has printed is a damaged export. The readers of other files explain their mistakes better.
+    if (candidates.some(({ text }) => hasList.test(text))) throw error
+    return false
+  }
+  const hasNode = parsed.manifests.some(({ object }) => object.apiVersion === 'v1' && object.kind === 'Node')
+  if (hasNode) remember(sources, () => toClusterExport(parsed, loadSchemas))
+  return hasNode
+}
+
+/** A large export takes many seconds to read, and one command asks for it several times. */
+function remember(sources: readonly string[], read: () => ClusterExport): ClusterExport {
+  const versions = pathsIn(sources, folderDepthMax).map(path => [resolve(path), path === '-' || statSync(path).mtimeMs])
+  const key = JSON.stringify(versions)
+  if (lastRead?.key !== key) lastRead = { key, value: read() }
+  return lastRead.value
+}
+
+const isPlain = (source: string): boolean =>
+  source === '-' || (existsSync(source) && !isChart(source) && !isKustomization(source) && !findKustomization(source))
+
+function readFiles(sources: readonly string[]): ExportFile[] {
+  let length = 0
+  return pathsIn(sources, folderDepthMax).map(path => {
+    const text = readText(path, limit)
+    length += text.length
+    if (length > limit.bytesMax)
+      throw new Error(
+        `the files are larger than ${limit.bytesMax >> 20} MiB, the limit for an export: export fewer kinds`
+      )
+    return { name: describeSource(path), text }
+  })
+}
+
+function parseFiles(files: readonly ExportFile[]): ParsedExport {
+  const parsed = files.map(({ name, text }) => parseExport(text, name))
+  return { manifests: parsed.flatMap(each => each.manifests), listedKinds: parsed.flatMap(each => each.listedKinds) }
+}
+
+const pathsIn = (sources: readonly string[], depthLeft: number): string[] =>
+  sources.flatMap(source => {
+    if (!isFolder(source)) return source
+    return [...manifestPathsIn(source), ...(depthLeft > 0 ? pathsIn(subfoldersOf(source), depthLeft - 1) : [])]
+  })

@@ -1,0 +1,48 @@
+// Gives each machine the containers that its exported pods had, so that its kubelet adopts them as after a restart.
+
+import type { ContainerStatus, Pod } from '../../../kubernetes/kinds/index.js'
+import type { ContainerReport } from '../../../kubernetes/kubelet/index.js'
+import { parseTime } from '../../../kubernetes/object/index.js'
+import type { ChildSpec, MachineSpec } from '../../../kubernetes/topology/index.js'
+import { hexHash } from '../../../kubernetes/volumes/index.js'
+import { containersIn } from '../pod-specs.js'
+
+/** Returns the pod's running containers, and the last run of each that waits to restart. */
+export function containerReportsOf(pod: Pod, nowMs: number): ContainerReport[] {
+  const { podIP: ip, initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {}
+  if (ip === undefined) return []
+  const { namespace = '', name = '', uid = '' } = pod.metadata
+  const identity = { namespace, name, uid, node: pod.spec.nodeName ?? '', ip, hostname: pod.spec.hostname ?? name }
+  const timeMs = (time = ''): number => parseTime(time) ?? nowMs
+  const reportOf = (status: ContainerStatus): ContainerReport | [] => {
+    const { running, terminated = status.lastState?.terminated } = status.state ?? {}
+    const config = {
+      id: status.containerID ?? `kabuki://${hexHash(uid, status.name)}`,
+      pod: identity,
+      name: status.name,
+      attempt: status.restartCount,
+      init: initContainerStatuses.includes(status),
+      image: status.image,
+      imageId: status.imageID,
+      imageAsked: containersIn(pod.spec).find(container => container.name === status.name)?.image ?? ''
+    }
+    const startedAtMs = timeMs((running ?? terminated)?.startedAt)
+    if (running !== undefined) return { config, phase: 'running', startedAtMs, listensAtMs: 0, notes: [] }
+    if (terminated === undefined) return []
+    const { exitCode, reason, finishedAt } = terminated
+    const exit = { atMs: timeMs(finishedAt), exitCode, ...(reason !== undefined && { reason }) }
+    return { config, phase: 'exited', startedAtMs, exit, notes: [] }
+  }
+  return [...initContainerStatuses, ...containerStatuses].flatMap(reportOf)
+}
+
+export function withContainers(machine: MachineSpec, containers: readonly ContainerReport[]): MachineSpec {
+  const change = (child: ChildSpec): ChildSpec => {
+    const { onDemand: _, ...eager } = child
+    if (child.actor === 'simulated-shim') return { ...eager, args: { containers }, countsRestarts: true }
+    if (child.actor === 'containers') return eager
+    if (child.actor !== 'kubelet') return child
+    return { ...child, args: { ...(child.args as object), hasRuntimeOnDemand: false, inheritsPods: true } }
+  }
+  return containers.length === 0 ? machine : { ...machine, children: machine.children.map(change) }
+}
