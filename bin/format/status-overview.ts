@@ -6,6 +6,7 @@ import {
   type ActorLine,
   type ClusterStatus,
   type ClusterStatusReport,
+  type MachineStatus,
   type Problem,
   selectProblems,
   versionHint
@@ -23,6 +24,7 @@ import {
 import { wrapHints } from '../npx-prefix.js'
 import { renderExternalNodes } from './external-nodes.js'
 import { leadersByComponent } from './leaders.js'
+import { hasNodeGroups, type NodeLine, renderNodeGroups } from './node-groups.js'
 
 const labelWidth = 13
 const machinesMax = 12 // With more machines, similar ones share a line.
@@ -31,6 +33,7 @@ const faultsMax = 8
 const detailLengthMax = 180
 const indent = '  '
 const mib = 1 << 20
+const unlistedActors = ['controller', 'container', 'containers', 'shim', 'simulated-shim', 'runc']
 const remappedPortsMax = 6 // `--all` shows more.
 
 export const quickTimingText = 'quick: no rate limits, and shorter waits than Kubernetes has'
@@ -156,8 +159,26 @@ function missingLines({ missing = [] }: ClusterStatusReport, width: number, data
 }
 
 function machineLines({ machines, actors }: ClusterStatus, width: number): string[] {
-  const actorsByMachine = new Map<string, ActorLine[]>(machines.map(({ name }) => [name, []]))
-  for (const actor of actors) actorsByMachine.get(machineOf(actor.address))?.push(actor)
+  const actorsByMachine = Map.groupBy(actors, ({ address }) => machineOf(address))
+  if (!hasNodeGroups(machines)) return machineRows(machines, actorsByMachine, width)
+  const others = machines.filter(({ pool }) => pool === undefined)
+  const nodes = machines.filter(({ pool }) => pool !== undefined)
+  const nodeLines = nodes.map(node => nodeLineOf(node, actorsByMachine.get(node.name) ?? []))
+  return [...machineRows(others, actorsByMachine, width), '', renderNodeGroups(nodeLines, width)]
+}
+
+function nodeLineOf(node: MachineStatus, actors: readonly ActorLine[]): NodeLine {
+  const { load } = summarizeActors(actors)
+  const components = actors.filter(({ actor }) => !unlistedActors.includes(actor))
+  const restarts = components.reduce((sum, component) => sum + component.restarts, 0)
+  return { ...node, load: load && { unit: load.unit, count: load.max }, restarts }
+}
+
+function machineRows(
+  machines: readonly MachineStatus[],
+  actorsByMachine: ReadonlyMap<string, readonly ActorLine[]>,
+  width: number
+): string[] {
   const rows: Row[] = []
   for (const { name, state } of machines) {
     const runs = summarizeActors(actorsByMachine.get(name) ?? [])
@@ -213,8 +234,7 @@ const formatLoad = ({ unit, min, max }: Load): string =>
 function summarizeActors(actors: readonly ActorLine[]): MachineContents {
   const running = actors.filter(({ state }) => state === 'running' || state === 'paused')
   const count = (name: string): number => running.filter(({ actor }) => actor === name).length
-  const unlisted = ['controller', 'container', 'containers', 'shim', 'simulated-shim', 'runc']
-  const components = running.filter(({ actor }) => !unlisted.includes(actor))
+  const components = running.filter(({ actor }) => !unlistedActors.includes(actor))
   const kubelet = running.find(({ actor }) => actor === 'kubelet')
   const load = (unit: Load['unit'], number: number): Load => ({ unit, min: number, max: number })
   return {

@@ -1,10 +1,11 @@
 // Formats the output of `kabuki status --all`: tables of every machine, thread and actor.
 
 import { formatFloodResults, warningLines } from '../../lib/faults/index.js'
-import type { ActorLine, ClusterStatusReport } from '../../lib/kubernetes/health/index.js'
+import type { ActorLine, ClusterStatusReport, MachineStatus } from '../../lib/kubernetes/health/index.js'
 import { formatDuration, formatUnlessUnknown, toPrintableLine } from '../../lib/runtime/std/index.js'
 import { renderExternalNodes } from './external-nodes.js'
 import { leadersByComponent } from './leaders.js'
+import { hasNodeGroups } from './node-groups.js'
 import { formatMembers, quickTimingText } from './status-overview.js'
 import { formatTable } from './table.js'
 
@@ -33,10 +34,7 @@ export function renderStatus(status: ClusterStatusReport): string {
       ]),
       ...warningLines(status.faults).map(line => `             ${toPrintableLine(line)}`)
     ].join('\n'),
-    formatTable(
-      ['MACHINE', 'STATE', 'THREADS'],
-      machines.map(({ name, state, threads: count }) => [name, state, String(count)])
-    ),
+    machineTable(machines),
     formatTable(
       ['THREAD', 'ID', 'STATE', 'ACTORS', 'HEAP', 'DEAD LETTERS', 'REFUSED'],
       threads.map(thread => [
@@ -70,6 +68,17 @@ export function renderStatus(status: ClusterStatusReport): string {
   if (problems.length > 0) sections.push(`PROBLEMS\n${problems.join('\n')}`)
   if (status.missing?.length) sections.push(`MISSING\n${status.missing.map(toPrintableLine).join('\n')}`)
   return sections.join('\n\n')
+}
+
+function machineTable(machines: readonly MachineStatus[]): string {
+  const isGrouped = hasNodeGroups(machines)
+  const rows = machines.map(({ name, state, threads, pool = '-', zone = '-' }) => [
+    name,
+    state,
+    String(threads),
+    ...(isGrouped ? [pool, zone] : [])
+  ])
+  return formatTable(['MACHINE', 'STATE', 'THREADS', ...(isGrouped ? ['POOL', 'ZONE'] : [])], rows)
 }
 
 const factsOf = (actor: ActorLine): string =>

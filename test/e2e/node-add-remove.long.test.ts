@@ -15,7 +15,7 @@ t.test('a node can be added to a cluster without nodes, and reset removes it', {
   await t.rejects(cluster.nodes.add({ labels: { 'a b': 'c' } }), /no node was added: .*metadata\.labels/)
   await t.rejects(cluster.nodes.add({ capacity: { pods: 251 } }), /addresses for 250 pods/)
   await t.rejects(cluster.nodes.add({ capacity: { cpu: 'lots' } }), /quantities must look like .*: lots$/)
-  await t.rejects(cluster.nodes.add({ name: 'big' }), /worker-1 to worker-254/)
+  await t.rejects(cluster.nodes.add({ name: 'Big' }), /not a valid node name/)
   await t.rejects(cluster.nodes.remove('worker-1'), /runs no node "worker-1"/)
   const name = await cluster.nodes.add({ labels: { 'node-role.kubernetes.io/edge': '' }, capacity: { cpu: '2000m' } })
   const node: any = await client.read({ apiVersion: 'v1', kind: 'Node', metadata: { name } })
@@ -126,3 +126,31 @@ t.test(
     t.ok(verdict.ok, verdict.text)
   }
 )
+
+t.test('nodes of pools, and those with any name, keep their addresses when the pools change', { skip }, async t => {
+  const name = 'ip-10-0-1-23.a-region-with-a-long-name-1.compute.internal.test'
+  const argsFor = (count: number) => ['--stores=1', `--pool=web=${count},cpu=2,zone=a,zone=b`, '--pool=db=1']
+  let cluster = await TestCluster.up({ args: argsFor(1) })
+  t.teardown(async () => {
+    await cluster.end()
+    cluster.remove()
+  })
+  const rangesOf = async () =>
+    (await cluster.get('nodes')).items.map(
+      ({ metadata, status }) => `${metadata.name}@${status.addresses[0].address.split('.')[2]}`
+    )
+  t.equal(await cluster.kabukiOk('node', 'add', name, '--pool', 'web'), `added ${name} in zone b; it is ready\n`)
+  const overrides = `--overrides=${JSON.stringify({ spec: { nodeSelector: { 'kubernetes.io/hostname': name } } })}`
+  await cluster.kubectlOk('run', 'p', '--image=busybox', overrides, '--', 'sh', '-c', 'echo started; sleep 3600')
+  await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod/p')
+  t.equal(await cluster.kubectlOk('exec', 'p', '--', 'echo', 'hello'), 'hello\n')
+  t.equal(await cluster.kubectlOk('logs', 'p'), 'started\n')
+  t.match(await cluster.kabukiOk('status'), /^web +b +up +1 container +1 node$/m)
+  t.match(await cluster.kabukiOk('chaos', 'pause', 'pool/db'), /paused db-1/)
+  t.match(await cluster.kabukiOk('why', 'pool/db'), /db-1/)
+
+  await cluster.end('SIGKILL')
+  cluster = await TestCluster.up({ args: argsFor(2), dataDir: cluster.dataDir })
+  t.strictSame(await rangesOf(), ['db-1@2', `${name}@3`, 'web-1@1', 'web-2@4'])
+  t.equal(await cluster.kabukiOk('node', 'remove', name), `removed ${name}, and deleted its pod\n`)
+})

@@ -11,10 +11,11 @@ const singleKeys = ['cpu', 'memory', 'pods', 'allocatable', 'boot-time']
 const repeatableKeys = ['zone', 'label', 'taint', 'capacity']
 
 export function parsePoolFlag(text: string, previous: Pools = {}): Pools {
-  const [[name, count], ...settings] = text.split(',').map(splitPair) as [Pair, ...Pair[]]
-  if (!/^\d+$/.test(count)) throw new InvalidArgumentError('a name and a number of nodes first, such as gpu=2,cpu=32')
+  const [first = '', ...settings] = text.split(',')
+  const [, name, count] = /^([^=]+)=(\d+)$/.exec(first) ?? []
+  if (name === undefined) throw new InvalidArgumentError('a name and a number of nodes first, such as gpu=2,cpu=32')
   if (Object.hasOwn(previous, name)) throw new InvalidArgumentError(`each pool once, but ${name} is given twice`)
-  const fields = new ConfigReader({ [name]: { nodes: Number(count), ...fieldsOf(settings) } })
+  const fields = new ConfigReader({ [name]: { nodes: Number(count), ...fieldsOf(settings.map(splitPair)) } })
   const pools = readPools(fields)
   if (fields.faults.length > 0) throw new InvalidArgumentError(`a valid pool (${fields.faults.join('; ')})`)
   return { ...previous, ...pools }

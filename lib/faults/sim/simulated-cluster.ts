@@ -63,6 +63,8 @@ export type FaultOutcome =
 const clientAddress = 'root/you'
 /** Messages are neither serialized nor checked for mutation by their sender. `kabuki sim` runs those checks. */
 const messagePassing = { wireCopy: (body: unknown): unknown => body, wireCopyShare: 0, freezeShare: 0 }
+/** The pages tell a removal from a failure by these words. */
+const removalReason = 'it was removed from the cluster'
 const apiTimeoutMs = 10_000
 const electionPollMs = 20
 
@@ -163,7 +165,8 @@ export class SimulatedCluster {
     // A fault can only be healed while its machine is listed, and must find nothing there to start again.
     this.placement.record({ ...machine, children: [] })
     for (const child of machine.children) this.tellSupervisor('drop', child)
-    this.world.killMachine(machine.name, false, 'its node was removed')
+    this.world.killMachine(machine.name, false, removalReason)
+    for (const { address } of machine.children) this.world.observerFeed?.retired(address, removalReason)
     return pendingOf(this.#forgetMachine(machine.name))
   }
 

@@ -7,6 +7,7 @@ import { controlSocketPath } from '../../io/control/node/index.js'
 import { allowHostPorts } from '../../io/network/index.js'
 import { defaultVersion, resolveGates } from '../../kubernetes/feature-gates/index.js'
 import {
+  addedNodesError,
   buildTopology,
   type ClusterConfig,
   type ClusterTopology,
@@ -128,6 +129,8 @@ export async function assembleCluster(
   await checkAdvertised(config, port)
   finishRestore(dataDir)
   const onDisk = readStoredCluster(dataDir, config.etcd === undefined ? config.stores : 0)
+  const addedError = addedNodesError(config, onDisk.facts.nodes ?? noNodeChanges)
+  if (addedError !== undefined) throw new Error(addedError)
   const { kubernetesVersion: previousVersion = defaultVersion, isNew } = onDisk.facts
   if (isNew !== true && previousVersion !== config.kubernetesVersion)
     progress(`upgrading from Kubernetes ${previousVersion} to ${config.kubernetesVersion}`)

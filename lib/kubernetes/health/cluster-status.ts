@@ -120,6 +120,10 @@ export interface MachineStatus {
   readonly name: string
   readonly state: 'up' | 'paused' | 'down'
   readonly threads: number
+  /** Only a node has a pool. */
+  readonly pool?: string
+  /** The zone with which a node was started. */
+  readonly zone?: string
 }
 
 /** The heap size and the counters are -1 while the thread does not respond. */

@@ -163,6 +163,7 @@ export function assembleKubelet(
     ctx,
     client,
     recorder,
+    pool: options.pool,
     node,
     nodeCache,
     workers,

@@ -10,6 +10,8 @@ import type { KubeletTiming } from './timing.js'
 
 export interface KubeletOptions extends NodeArgs, StaticPodsOptions, Partial<NodeIntervals> {
   readonly apiservers: readonly ApiRef[]
+  /** The node's pool, which the kubelet publishes for the pages. It is absent for the default pool. */
+  readonly pool?: string
   readonly clientTiming?: Partial<ClientTiming> | undefined
   readonly timing?: Partial<KubeletTiming> | undefined
   /** Extra time on the cluster's clock that a pod takes to start and a container to stop. The default is 0. */

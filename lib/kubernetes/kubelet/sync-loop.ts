@@ -16,6 +16,7 @@ interface SyncLoopDependencies {
   readonly ctx: Context<unknown>
   readonly client: ApiClient
   readonly recorder: EventRecorder
+  readonly pool: string | undefined
   readonly node: string
   readonly nodeCache: Informer<Node>
   readonly workers: PodWorkers
@@ -115,12 +116,13 @@ export class SyncLoop {
   }
 
   #publishFacts(): void {
-    const { ctx, workers, runtimes } = this.#dependencies
+    const { ctx, workers, runtimes, pool } = this.#dependencies
     this.#publishedPodCount = workers.size
     ctx.show({
       ready: this.#isNodeRegistered && this.#isSynced,
       pods: workers.size,
-      runtime: runtimes.defaultRuntime.name
+      runtime: runtimes.defaultRuntime.name,
+      ...(pool !== undefined && { pool })
     })
   }
 }

@@ -287,7 +287,7 @@ export {
   memberName,
   memberOf
 } from './member-machine-names.js'
-export { isRestrictedNodeLabel, nodeCapacityDefault, poolLabel, zoneLabel } from './node-labels.js'
+export { defaultPoolName, isRestrictedNodeLabel, nodeCapacityDefault, poolLabel, zoneLabel } from './node-labels.js'
 export {
   clusterDnsIndex,
   defaultServiceCidrName,

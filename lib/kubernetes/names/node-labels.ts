@@ -4,6 +4,8 @@ export const zoneLabel = 'topology.kubernetes.io/zone'
 /** Names the pool of a node. The nodes of `--nodes` and those of an export do not have it. */
 export const poolLabel = 'kabuki.dev/pool'
 
+export const defaultPoolName = 'worker'
+
 export const nodeCapacityDefault: Readonly<Record<string, string>> = {
   cpu: '8',
   memory: '16Gi',

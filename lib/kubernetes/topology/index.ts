@@ -1,13 +1,13 @@
 // Defines a cluster's configuration, and turns it into a topology of actors, threads and machines. This module has no
 // side effects.
 
-export { zoneLabel } from '../names/index.js'
+export { defaultPoolName, zoneLabel } from '../names/index.js'
 export { clusterSupervisor, dashboard, rootSupervisor } from './actor-addresses.js'
 export { withCloudDisks } from './cloud-disks.js'
 export { type ClusterConfig, defaultClusterConfig, isSharedCluster } from './cluster-config.js'
 export { cpusRange } from './cpus.js'
 export { leaderElectionError, leaderElectionRangeMs } from './leader-election.js'
-export { type ChildChange, planChildChanges } from './machine-changes.js'
+export { planChildChanges } from './machine-changes.js'
 export { controlMachineName, nodeNameError } from './machine-names.js'
 export {
   isMonitoredActor,
@@ -30,8 +30,8 @@ export {
   withoutNode,
   withRangesRecorded
 } from './nodes.js'
-export { bootTimeMsMax, nodeResourcesError, nodesError, readPools } from './pool-options.js'
-export { configuredNodes, defaultPoolName, hasCloud, type NodePool, nodeCountOf, parseTaint } from './pools.js'
+export { addedNodesError, bootTimeMsMax, nodeResourcesError, nodesError, readPools } from './pool-options.js'
+export { configuredNodes, type NodePool, nodeCountOf, parseTaint } from './pools.js'
 export { podPrefixesOf, proberArgsOf } from './prober.js'
 export { networkedEnvironment, simulatedEnvironment } from './settings-provided-by-host.js'
 export { electionTimeoutRangeMs, heartbeatIntervalRangeMs, storeTimingError } from './store-timing.js'

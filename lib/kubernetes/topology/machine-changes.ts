@@ -4,7 +4,7 @@ import { deepEqual } from '../object/index.js'
 import type { ChildSpec, MachineSpec } from './topology.js'
 
 /** A message to the machine's supervisor. */
-export interface ChildChange {
+interface ChildChange {
   readonly type: 'add' | 'revise' | 'drop'
   readonly child: ChildSpec
 }

@@ -6,8 +6,10 @@ import { dns1123SubdomainErrors, labelValueBytesMax } from '../object/index.js'
 /** A machine's supervisor has the address `root/NAME`, as these actors and threads do. */
 const namesOnRoot = [
   ...['root', 'cluster', 'main', 'control', 'fabric', 'dns', 'dashboard', 'history', 'shims'],
-  ...['prober', 'flooder', 'api-rules', 'workload-clients', 'client', 'you']
+  ...['prober', 'flooder', 'api-rules', 'workload-clients', 'you']
 ]
+/** The pages show these as machines outside the cluster, and as a lane for several machines. */
+const namesOfPages = /^(client(-\d+)?|others)$/
 /** These begin the other kinds of a fault's target. */
 const targetWords = ['node', 'nodes', 'pod', 'pods', 'pool', 'zone', 'leader', 'follower']
 /** A generated name is also the value of the hostname label, and must leave room for its number. */
@@ -20,7 +22,7 @@ export function nodeNameError(name: string, member = 0): string | undefined {
   const quoted = JSON.stringify(name)
   if (dns1123SubdomainErrors(name).length > 0)
     return `${quoted} is not a valid node name: use a-z, 0-9, - and ., and begin and end with a letter or digit`
-  if (isOfControlMachine(name) || namesOnRoot.includes(name) || targetWords.includes(name))
+  if (isOfControlMachine(name) || namesOfPages.test(name) || namesOnRoot.includes(name) || targetWords.includes(name))
     return `a node cannot be called ${quoted}, because kabuki uses that name itself: give it another one`
   if (isKabukiNodeName(name) && memberOf(name) !== member)
     return `the name ${quoted} is reserved for a node of member ${memberOf(name)}: give the node another one`

@@ -1,19 +1,11 @@
 // Decides what a node is like that joins a running cluster, on either host.
 
-import { isKabukiNodeName, memberName, zoneLabel } from '../names/index.js'
+import { defaultPoolName, isKabukiNodeName, memberName, zoneLabel } from '../names/index.js'
 import { labelValueBytesMax, labelValueErrors } from '../object/index.js'
 import { type ClusterConfig, isJoinableCluster } from './cluster-config.js'
 import { newNodeNames, nodeNameError } from './machine-names.js'
 import { listNodes, type NodeEnvironment, type NodeSpec, nodesMax } from './nodes.js'
-import {
-  defaultPoolName,
-  emptiestZones,
-  implicitPoolOf,
-  nodeFactoryOf,
-  poolsOf,
-  type ResolvedPool,
-  zonesOf
-} from './pools.js'
+import { emptiestZones, implicitPoolOf, nodeFactoryOf, poolsOf, type ResolvedPool, zonesOf } from './pools.js'
 
 export interface NodeRequest {
   /** The pool whose nodes the new one is like. Without it, the node joins `worker`. */

@@ -1,7 +1,7 @@
 // Validates the option `pools`, for experiments, `startCluster` and `kabuki up` alike.
 
 import { formatDuration, parseDuration } from '../../runtime/std/index.js'
-import { poolLabel, zoneLabel } from '../names/index.js'
+import { isKabukiNodeName, poolLabel, zoneLabel } from '../names/index.js'
 import {
   type ConfigReader,
   compareQuantities,
@@ -14,7 +14,7 @@ import {
 import { type ClusterConfig, isJoinableCluster } from './cluster-config.js'
 import { nodeNameError } from './machine-names.js'
 import { capacityOf } from './node-resources.js'
-import { type NodeSpec, type NodeTaint, nodesMax } from './nodes.js'
+import { type NodeChanges, type NodeSpec, type NodeTaint, nodesMax } from './nodes.js'
 import { configuredNodes, hasCloud, type NodePool, nodeCountOf, parseTaint, poolsOf } from './pools.js'
 
 export const bootTimeMsMax = 3_600_000
@@ -164,6 +164,13 @@ export function nodesError(config: ClusterConfig): string | undefined {
     if (error !== undefined) return error
   }
   return poolFieldsError(config) ?? poolResourcesError(config)
+}
+
+/** Returns why the nodes that were added during an earlier start cannot run in this cluster. */
+export function addedNodesError(config: ClusterConfig, { added }: NodeChanges): string | undefined {
+  const unreserved = isJoinableCluster(config) ? added.find(({ name }) => !isKabukiNodeName(name)) : undefined
+  if (unreserved === undefined) return undefined
+  return `a cluster that others can join has only nodes called worker-N: start it as before, and run \`kabuki node remove ${unreserved.name}\``
 }
 
 function poolFieldsError(config: ClusterConfig): string | undefined {

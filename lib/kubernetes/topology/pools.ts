@@ -2,7 +2,7 @@
 //
 // A cluster that has neither pools nor an export has one implicit pool, whose nodes get no label.
 
-import { poolLabel, zoneLabel } from '../names/index.js'
+import { defaultPoolName, poolLabel, zoneLabel } from '../names/index.js'
 import type { ClusterConfig } from './cluster-config.js'
 import { copyNode, shrinkPool, typicalNodesOf } from './exported-pools.js'
 import { newNodeNames } from './machine-names.js'
@@ -31,8 +31,6 @@ export interface ResolvedPool extends NodePool {
   readonly exported: readonly NodeSpec[]
   readonly isImplicit?: true
 }
-
-export const defaultPoolName = 'worker'
 
 /** Returns undefined unless the text has the form `key[=value]:effect`. */
 export function parseTaint(text: string): NodeTaint | undefined {

@@ -164,6 +164,13 @@ export class ObserverFeed {
     this.#details.delete(address)
   }
 
+  /** Reports that an actor that was already down will not start again. */
+  retired(address: string, reason: string): void {
+    const before = this.#actors.get(address)
+    if (before?.state === 'down' && before.reason !== reason)
+      this.#reportActor({ ...before, reason, atUs: this.#nowUs })
+  }
+
   /** Reports the actor details that have changed. Call this between the thread's turns. */
   reportDetails(thread: SimThread): void {
     if (this.#observer.wantsDetails !== true) return

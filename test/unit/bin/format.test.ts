@@ -176,6 +176,33 @@ worker-2    up       kubelet (restarted 2 times), 2 pods`
   )
 })
 
+t.test('the status overview groups nodes by pool, zone and state, within 80 columns', async t => {
+  const node = (name: string, pool: string, zone?: string, state?) => ({ ...machine(name, state), pool, zone })
+  const general = Array.from({ length: 300 }, (_, at) =>
+    node(`ip-10-0-${at}-1.region-1.compute.internal`, 'general', `region-1${'ab'[at % 2]}`, at === 2 ? 'down' : 'up')
+  )
+  const nodes = [node('gpu-1', 'a-pool-with-a-long-name-and-gpus'), ...general]
+  const actors = nodes.map(({ name, state }, at) =>
+    actor(`${name}/kubelet`, state === 'up' ? 'running' : 'held', {
+      runtime: 'simulated',
+      pods: 2,
+      restarts: +(at === 0)
+    })
+  )
+  const text = renderOverview({ ...healthy, machines: [machine('control-0'), ...nodes], actors })
+  t.equal(
+    text.slice(text.indexOf('MACHINE')),
+    `MACHINE     STATE    RUNS
+control-0   up
+
+POOL                   ZONE        STATE   RUNS                NODES
+a-pool-wi…e-and-gpus   -           up      2 pods, 1 restart   gpu-1
+general                region-1a   up      298 pods            149 nodes
+general                region-1a   down    -                   1 node
+general                region-1b   up      300 pods            150 nodes`
+  )
+})
+
 t.test('under npx, the status overview leaves room for the prefix of its commands', async t => {
   t.intercept(process, 'env', { value: { ...process.env, npm_lifecycle_script: 'kabuki' } })
   const problems = [{ subject: '', level: 'bad', text: 'worker-1 is held down', resume: 'worker-1' }] as const

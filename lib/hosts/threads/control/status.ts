@@ -95,11 +95,18 @@ function machineStatuses(
     machine.threads.add(thread)
     if (state === 'running') machine.isUp = true
   }
-  return [...machines].map(([name, { threads: threadNames, isUp }]) => ({
-    name,
-    state: threadNames.size === 0 ? 'down' : isUp ? 'up' : 'paused',
-    threads: threadNames.size
-  }))
+  const planned = new Map(topology.machines.map(machine => [machine.name, machine]))
+  return [...machines].map(([name, { threads: threadNames, isUp }]) => {
+    const { pool, zone } = planned.get(name) ?? {}
+    const liveState = isUp ? 'up' : 'paused'
+    return {
+      name,
+      state: threadNames.size === 0 ? 'down' : liveState,
+      threads: threadNames.size,
+      ...(pool !== undefined && { pool }),
+      ...(zone !== undefined && { zone })
+    }
+  })
 }
 
 function actorsOf({ runtime, topology, loadedFaults }: StatusSource, threads: readonly ThreadStatus[]): ActorLine[] {

@@ -1,7 +1,7 @@
 // Builds the arguments of a node's kubelet, shim and kube-proxy.
 
 import { withGateDefaults } from '../../feature-gates/index.js'
-import { clusterDnsIndex, standInLabel } from '../../names/index.js'
+import { clusterDnsIndex, defaultPoolName, standInLabel } from '../../names/index.js'
 import { dnsAddress, serviceAddress } from '../../network/index.js'
 import { apiserversOf, dnsStart, refTo } from '../actor-addresses.js'
 import type { ClusterConfig } from '../cluster-config.js'
@@ -31,6 +31,7 @@ export function kubeletArgs(config: ClusterConfig, environment: ClusterEnvironme
   const leaseRenewMs = Math.min(leaseRenewMsMax, config.nodeGraceMs / 4)
   return {
     node: machine,
+    ...(node.pool !== defaultPoolName && { pool: node.pool }),
     labels,
     taints,
     capacity,

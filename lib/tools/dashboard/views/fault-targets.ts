@@ -5,6 +5,8 @@ import type { ClusterHistory } from '../../../observability/history/cluster/inde
 import { isOutsideCluster, machineOf } from '../../../observability/history/story/index.js'
 import type { TracedObject } from '../../../runtime/trace/index.js'
 import { podTargetOf } from './active-faults.js'
+import { machineListAt } from './machine-list.js'
+import { groupTargetsOf } from './node-groups.js'
 
 const suggestionsMax = 300
 const apiClients = ['controller-manager', 'scheduler', 'kubelet', 'kube-proxy']
@@ -28,6 +30,8 @@ function candidatesOf(history: ClusterHistory, { name, targetType, takesControlP
   const podsWhere = (isSuitable: (pod: TracedObject) => boolean): string[] =>
     history.objectsAt(us, 'pods/').filter(isSuitable).map(podTargetOf)
   const pods = podsWhere(() => true)
+  // A fault of one role, such as that of a store member's disk, cannot hit a group of nodes.
+  const groups = random?.role === undefined ? groupTargetsOf(machineListAt(history, us).workers) : []
   if (name === 'terminate')
     return history
       .objectsAt(us, 'minions/')
@@ -42,11 +46,11 @@ function candidatesOf(history: ClusterHistory, { name, targetType, takesControlP
     case 'component':
       return [...leader, ...addressesOf(random?.roles ?? [])]
     case 'node':
-      return takesControlPlane === true ? machines : addressesOf(['kubelet']).map(machineOf)
+      return [...groups, ...(takesControlPlane === true ? machines : addressesOf(['kubelet']).map(machineOf))]
     case 'machine':
-      return [...leader, ...machines]
+      return [...leader, ...groups, ...machines]
     case 'link':
-      return [...leader, ...machines, ...podsWhere(({ spec }) => spec?.hostNetwork !== true)]
+      return [...leader, ...groups, ...machines, ...podsWhere(({ spec }) => spec?.hostNetwork !== true)]
     case 'pod or machine':
       return [...leader, ...machines, ...podsWhere(pod => hasFaultyVolume(history, pod))]
     case 'pod':
@@ -57,7 +61,7 @@ function candidatesOf(history: ClusterHistory, { name, targetType, takesControlP
     case 'part':
     case 'part or pod': {
       const dns = history.objectAt('services/specs/kube-system/kube-dns', us) ? ['dns'] : []
-      return [...leader, ...machines, ...addresses, ...dns, ...pods]
+      return [...leader, ...groups, ...machines, ...addresses, ...dns, ...pods]
     }
     case 'rule':
       return []

@@ -118,3 +118,4 @@ export type { FanOutLayout, Hop, Picture, PictureRow } from './watches/picture.j
 export type { RowState } from './watches/sentences.js'
 export { Watches } from './watches/watches.js'
 export type { Write, WriteId } from './watches/writes.js'
+export { groupNodes } from './node-groups.js'

@@ -1,7 +1,7 @@
 // The model of the machine list at one moment: each machine's components, leaders, faults and pods.
 
 import { healthOf } from '../../../kubernetes/health/index.js'
-import { dnsActor } from '../../../kubernetes/names/index.js'
+import { defaultPoolName, dnsActor, zoneLabel } from '../../../kubernetes/names/index.js'
 import type { ClusterHistory } from '../../../observability/history/cluster/index.js'
 import {
   actorNameOf,
@@ -40,6 +40,9 @@ export interface MachineView {
   readonly pods: readonly PodView[]
   /** Whether this is an external node, whose kubelet is not an actor of this cluster. */
   readonly isExternal: boolean
+  /** Only a built-in node has a pool. */
+  readonly pool?: string | undefined
+  readonly zone?: string | undefined
 }
 
 export type RunState = 'running' | 'paused' | 'down'
@@ -89,6 +92,7 @@ export function machineListAt(history: ClusterHistory, us: number): MachineListM
   const problems = networkProblems(history, us, new Set(byMachine.keys()))
   const machines = [...byMachine].map(([name, members]): MachineView => {
     const node = history.objectAt(`minions/${name}`, us)
+    const kubelet = members.find(({ actor }) => actor === 'kubelet')
     const components = members
       .flatMap(actor => componentOf(actor, leaders))
       .sort((a, b) => componentOrder.indexOf(a.name) - componentOrder.indexOf(b.name))
@@ -99,7 +103,8 @@ export function machineListAt(history: ClusterHistory, us: number): MachineListM
       controllers: controllersOf(members),
       problems: [...(problems.get(name) ?? []), ...nodeProblems(node)],
       pods: pods.get(name) ?? [],
-      isExternal: false
+      isExternal: false,
+      ...(kubelet && { pool: String(kubelet.facts.pool ?? defaultPoolName), zone: zoneOf(history, name, us) })
     }
   })
   for (const node of history.objectsAt(us, 'minions/')) {
@@ -109,7 +114,8 @@ export function machineListAt(history: ClusterHistory, us: number): MachineListM
     machines.push({
       ...externalNode,
       problems: [...(problems.get(name) ?? []), ...nodeProblems(node)],
-      pods: pods.get(name) ?? []
+      pods: pods.get(name) ?? [],
+      zone: zoneOf(history, name, us)
     })
   }
   machines.sort((a, b) => compareNatural(a.name, b.name))
@@ -122,6 +128,15 @@ export function machineListAt(history: ClusterHistory, us: number): MachineListM
     workers: machines.filter(isWorker),
     unscheduledPods: pods.get('') ?? []
   }
+}
+
+/** A machine whose Node was deleted stays in the zone that it had. */
+function zoneOf(history: ClusterHistory, name: string, us: number): string | undefined {
+  const key = `minions/${name}`
+  const node =
+    history.objectAt(key, us) ??
+    history.objectVersions(key).findLast(({ atUs, object }) => atUs <= us && object !== null)?.object
+  return (node?.metadata.labels as Readonly<Record<string, string>> | undefined)?.[zoneLabel]
 }
 
 function componentOf(record: ActorRecord, leaders: ReadonlyMap<string, LeaderStatus>): ComponentView[] {

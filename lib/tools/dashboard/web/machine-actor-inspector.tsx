@@ -76,10 +76,12 @@ function MachineDetails({ dashboard, name }: { readonly dashboard: DashboardStat
         <p class="soft">It does not exist at this time.</p>
       </Panel>
     )
-  const { state, problems, pods, isExternal } = machine
+  const { state, problems, pods, isExternal, pool, zone } = machine
+  const place = [pool && `pool/${pool}`, zone && `zone/${zone}`].filter(Boolean).join(', ')
   return (
     <Panel dashboard={dashboard} title={name}>
       <p class={state === 'running' && problems.length === 0 ? 'soft' : 'bad'}>{[state, ...problems].join(', ')}</p>
+      {place !== '' && <p class="soft">{place}</p>}
       {pods.length > 0 && <p>{formatPodCounts(pods)}</p>}
       {isExternal ? (
         <ExternalNodeFaults dashboard={dashboard} machine={machine} />

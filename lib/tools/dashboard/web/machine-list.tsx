@@ -1,12 +1,19 @@
 // The machine list: each machine with its components and pods at the displayed time. A click selects one.
 
-import type { ComponentChildren } from 'preact'
+import { type ComponentChildren, Fragment } from 'preact'
 import { describeActor } from '../../../observability/history/story/index.js'
 import { formatCount } from '../../../runtime/std/index.js'
-import { type ComponentView, formatPodCounts, type MachineView, machineListAt, type PodView } from '../views/index.js'
+import {
+  type ComponentView,
+  formatPodCounts,
+  groupNodes,
+  type MachineView,
+  machineListAt,
+  type PodView
+} from '../views/index.js'
 import { ControlPlaneForm } from './control-plane-form.js'
 import type { DashboardState } from './dashboard-state.js'
-import { gridNodesMin, NodeGrid, nodesWithCards } from './node-grid.js'
+import { gridNodesMin, gridScaleOf, NodeGrid, nodesWithCards } from './node-grid.js'
 import { useThrottled } from './throttled-signal.js'
 
 const dotsMax = 60 // The most pods that are drawn for one node. The rest appear as a count.
@@ -24,6 +31,7 @@ export function MachineList({
     () => machineListAt(dashboard.history, dashboard.displayedUs.value)
   ).value
   const isLargeCluster = workers.length >= gridNodesMin
+  const scale = gridScaleOf(workers)
   return (
     <nav id="stage" aria-label="Machines">
       {control.length + workers.length === 0 && <p class="soft">No machines have started yet.</p>}
@@ -55,12 +63,19 @@ export function MachineList({
           </button>
         </p>
       )}
-      {isLargeCluster && <NodeGrid dashboard={dashboard} workers={workers} />}
-      <ul class="plain">
-        {(isLargeCluster ? nodesWithCards(workers, dashboard.selection.value?.name) : workers).map(machine => (
-          <MachineCard key={machine.name} dashboard={dashboard} machine={machine} />
-        ))}
-      </ul>
+      {groupNodes(workers).map(({ title, nodes }) => (
+        <Fragment key={title}>
+          {title !== '' && <h2 class="node-group">{title}</h2>}
+          {isLargeCluster ? (
+            <NodeGrid dashboard={dashboard} workers={nodes} scale={scale} />
+          ) : (
+            <MachineCards dashboard={dashboard} machines={nodes} />
+          )}
+        </Fragment>
+      ))}
+      {isLargeCluster && (
+        <MachineCards dashboard={dashboard} machines={nodesWithCards(workers, dashboard.selection.value?.name)} />
+      )}
       {children}
       {dashboard.source.controlPlane !== undefined && (
         <ControlPlaneForm dashboard={dashboard} choice={dashboard.source.controlPlane} />
@@ -75,6 +90,20 @@ function openSchedulingView(dashboard: DashboardState, [pod]: readonly PodView[]
 }
 
 const isSelected = (dashboard: DashboardState, name: string): boolean => dashboard.selection.value?.name === name
+
+const MachineCards = ({
+  dashboard,
+  machines
+}: {
+  readonly dashboard: DashboardState
+  readonly machines: readonly MachineView[]
+}) => (
+  <ul class="plain">
+    {machines.map(machine => (
+      <MachineCard key={machine.name} dashboard={dashboard} machine={machine} />
+    ))}
+  </ul>
+)
 
 function MachineCard({ dashboard, machine }: { readonly dashboard: DashboardState; readonly machine: MachineView }) {
   const { name, state, components, controllers, problems, pods } = machine

@@ -2,6 +2,7 @@
 
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { formatCount } from '../../../runtime/std/index.js'
 import { formatPodCounts, type MachineView, needsAttention } from '../views/index.js'
 import type { DashboardState } from './dashboard-state.js'
 import { colourScheme } from './theme.js'
@@ -15,6 +16,18 @@ const failedHeight = 2
 const cellSizeFor = (count: number): number => (count > 500 ? 9 : count > 150 ? 12 : 18)
 const headroom = 1.3 // The scale leaves free space, so that even the fullest node does not fill its square.
 
+/** All grids of a cluster have the same scale, so that their squares can be compared. */
+interface GridScale {
+  readonly cellSize: number
+  /** The number of pods that would fill a square. */
+  readonly podCapacity: number
+}
+
+export const gridScaleOf = (workers: readonly MachineView[]): GridScale => ({
+  cellSize: cellSizeFor(workers.length),
+  podCapacity: headroom * Math.max(8, ...workers.map(({ pods }) => pods.length))
+})
+
 /**
  * Returns the nodes that get a card in a large cluster: the selected node and those with problems, up to `cardsMax`.
  */
@@ -27,20 +40,28 @@ export function nodesWithCards(workers: readonly MachineView[], selected: string
 
 export function NodeGrid({
   dashboard,
-  workers
+  workers,
+  scale
 }: {
   readonly dashboard: DashboardState
   readonly workers: readonly MachineView[]
+  readonly scale: GridScale
 }) {
   const canvas = useRef<HTMLCanvasElement>(null)
   const [focusIndex, setFocusIndex] = useState(0)
   const colours = colourScheme.value
-  const cellSize = cellSizeFor(workers.length)
+  const { cellSize, podCapacity } = scale
   const columns = useColumns(canvas, cellSize)
   useLayoutEffect(() => {
     if (canvas.current !== null)
-      draw(canvas.current, workers, columns, currentColours(canvas.current, colours), dashboard.selection.value?.name)
-  }, [workers, columns, colours, dashboard.selection.value])
+      draw(
+        canvas.current,
+        workers,
+        { columns, cellSize, podCapacity },
+        currentColours(canvas.current, colours),
+        dashboard.selection.value?.name
+      )
+  }, [workers, columns, cellSize, podCapacity, colours, dashboard.selection.value])
   const describeNode = (index: number): string => {
     const machine = workers[index]
     if (machine === undefined) return ''
@@ -70,7 +91,8 @@ export function NodeGrid({
   return (
     <div class="crowd">
       <p class="soft">
-        {workers.length} nodes{ready === workers.length ? ', all healthy' : `, ${ready} healthy`}
+        {formatCount(workers.length, 'node')}
+        {ready === workers.length ? ', all healthy' : `, ${ready} healthy`}
       </p>
       <canvas
         ref={canvas}
@@ -124,12 +146,11 @@ function currentColours(canvas: HTMLCanvasElement, colouring: string): GridColou
 function draw(
   canvas: HTMLCanvasElement,
   workers: readonly MachineView[],
-  columns: number,
+  { columns, cellSize, podCapacity }: GridScale & { readonly columns: number },
   palette: GridColours,
   selected: string | undefined
 ): void {
   const ratio = devicePixelRatio
-  const cellSize = cellSizeFor(workers.length)
   const height = Math.ceil(workers.length / columns) * cellSize
   canvas.width = columns * cellSize * ratio
   canvas.height = height * ratio
@@ -139,7 +160,6 @@ function draw(
   if (context === null) return
   context.scale(ratio, ratio)
   const [empty, full, bad, ink, starting] = palette
-  const podCapacity = headroom * Math.max(8, ...workers.map(({ pods }) => pods.length))
   const size = cellSize - gapPx
   workers.forEach(({ name, state, problems, pods }, index) => {
     const x = (index % columns) * cellSize

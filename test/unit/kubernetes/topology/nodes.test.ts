@@ -4,6 +4,7 @@ import t from 'tap'
 import { upgradeNodeChanges } from '../../../../lib/hosts/threads/saved-nodes.js'
 import { ConfigReader } from '../../../../lib/kubernetes/object/index.js'
 import {
+  addedNodesError,
   buildTopology,
   defaultClusterConfig,
   listNodes,
@@ -185,6 +186,9 @@ t.test('pools that do not suit the cluster are rejected', async t => {
   ] as const
   for (const [options, message] of cases) t.match(nodesError(configOf(options)), message)
   t.equal(nodesError(configOf({ pools })), undefined)
+  const changes = add(threeNodes, noNodeChanges, 'db')
+  t.match(addedNodesError(configOf({ advertiseAddress: '192.0.2.1' }), changes), /kabuki node remove db/)
+  t.equal(addedNodesError(threeNodes, changes), undefined)
 })
 
 t.test(

@@ -5,6 +5,7 @@
 // of a kind that outnumbers the lanes, such as a thousand kubelets, share one lane, except for pinned actors and a few
 // that are much busier than the rest.
 
+import { isOfControlMachine } from '../../../../kubernetes/names/index.js'
 import { actorNameOf, isOutsideCluster, machineOf } from '../../../../observability/history/story/index.js'
 import { compareNatural } from '../formatting.js'
 
@@ -47,8 +48,11 @@ const compareLanes = (a: Lane, b: Lane): number =>
   actorRank(a) - actorRank(b) ||
   compareNatural(a.key, b.key)
 
-const machineRank = (machine: string): number =>
-  isOutsideCluster(machine) ? 0 : machine === othersKey ? 2 : /^(m\d-)?control-\d/.test(machine) ? 3 : 1
+function machineRank(machine: string): number {
+  if (isOutsideCluster(machine)) return 0
+  if (machine === othersKey) return 2
+  return isOfControlMachine(machine) ? 3 : 1
+}
 
 const lastActors = ['apiserver:http', 'apiserver', 'store']
 

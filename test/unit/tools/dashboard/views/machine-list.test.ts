@@ -14,10 +14,12 @@ import {
   findAdjacentSentence,
   formatMoment,
   formatPodCounts,
+  groupNodes,
   machineListAt,
   markPaths,
   needsAttention,
   snapToMark,
+  suggestTargets,
   summarizeActor,
   windowContaining
 } from '../../../../../lib/tools/dashboard/views/index.js'
@@ -57,6 +59,32 @@ const historyFrom = (...records) => {
   return history
 }
 const network = (cuts, slowMs = {}) => ({ what: 'network', atUs: 5, cuts, slowMs })
+
+t.test('nodes are grouped by pool and zone, which are also suggested as targets', async t => {
+  const node = (name, zone) =>
+    object(`minions/${name}`, 'Node', { metadata: { name, labels: { 'topology.kubernetes.io/zone': zone } } })
+  const history = historyFrom(
+    actor(1, 'ip-1.internal/kubelet', { pool: 'general' }),
+    actor(1, 'ip-2.internal/kubelet', { pool: 'general' }),
+    actor(1, 'ip-3.internal/kubelet', { pool: 'general' }, { state: 'down' }),
+    actor(1, 'worker-1/kubelet'),
+    ...[node('guest', 'c'), node('ip-1.internal', 'b'), node('ip-2.internal', 'a'), node('ip-3.internal', 'b')],
+    { what: 'object', atUs: 7, revision: 2, key: 'minions/ip-3.internal', object: null }
+  )
+  const { workers } = machineListAt(history, 10)
+  t.strictSame(
+    groupNodes(workers).map(({ title, nodes }) => `${title}: ${nodes.map(({ name }) => name)}`),
+    [
+      'general · a: ip-2.internal',
+      'general · b: ip-1.internal,ip-3.internal',
+      'worker: worker-1',
+      'other nodes · c: guest'
+    ]
+  )
+  t.hasStrict(groupNodes(workers.filter(({ name }) => name === 'worker-1')), [{ title: '' }])
+  const suggested = suggestTargets(history, { name: 'exhaust', targetType: 'node' })
+  t.strictSame(suggested.slice(0, 5), ['zone/a', 'zone/b', 'pool/general', 'pool/worker', 'ip-1.internal'])
+})
 
 t.test('external nodes appear in the machine list', async t => {
   const node = object('minions/guest', 'Node', { status: { conditions: ready('False') } })
