@@ -24,7 +24,7 @@ import {
 import { wrapHints } from '../npx-prefix.js'
 import { renderExternalNodes } from './external-nodes.js'
 import { leadersByComponent } from './leaders.js'
-import { hasNodeGroups, type NodeLine, renderNodeGroups } from './node-groups.js'
+import { foldNodeProblems, hasNodeGroups, type NodeLine, renderNodeGroups } from './node-groups.js'
 
 const labelWidth = 13
 const machinesMax = 12 // With more machines, similar ones share a line.
@@ -40,7 +40,7 @@ export const quickTimingText = 'quick: no rate limits, and shorter waits than Ku
 
 export function renderOverview(status: ClusterStatusReport, width = 80, dataDir = dataDirDefault): string {
   const { id, pid, memory, api, etcd, keptIn, kubeconfig, clusterTime, timeScale } = status
-  const problems = problemLines(status.problems, width - labelWidth, dataDir)
+  const problems = problemLines(foldNodeProblems(status.problems, status.machines), width - labelWidth, dataDir)
   const hint = versionHint(status.actors)
   const lines: [label: string, words: readonly string[]][] = [
     [

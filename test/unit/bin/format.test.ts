@@ -203,6 +203,22 @@ general                region-1b   up      300 pods            150 nodes`
   )
 })
 
+t.test('the status overview reports a zone that is down as one problem', async t => {
+  const states = { 'a-1': 'down', 'a-2': 'down', 'b-1': 'down', 'b-2': 'up' } as const
+  const machines = Object.entries(states).map(([name, state]) => ({ ...machine(name, state), pool: 'p', zone: name[0] }))
+  const problems = ['a-1', 'a-2', 'b-1'].flatMap(name => [
+    { kind: 'component', subject: name, level: 'bad', text: `${name} is down`, resume: name },
+    { kind: 'node', subject: `minions/${name}`, level: 'bad', text: `Node ${name}: NotReady` }
+  ])
+  const text = renderOverview({ ...healthy, machines, problems })
+  t.equal(
+    text.slice(text.indexOf('problems'), text.indexOf('\n\n')),
+    `problems     all 2 nodes of zone/a are down: \`kabuki chaos resume zone/a\`
+             b-1 is down: \`kabuki chaos resume b-1\`
+             Node b-1: NotReady`
+  )
+})
+
 t.test('under npx, the status overview leaves room for the prefix of its commands', async t => {
   t.intercept(process, 'env', { value: { ...process.env, npm_lifecycle_script: 'kabuki' } })
   const problems = [{ subject: '', level: 'bad', text: 'worker-1 is held down', resume: 'worker-1' }] as const
