@@ -1,6 +1,6 @@
-// Formats the nodes of `kabuki status` as one row for each pool, zone and state, and their outages as one problem.
+// Formats the nodes of `kabuki status` as one row for each pool, zone and state.
 
-import type { MachineStatus, Problem } from '../../lib/kubernetes/health/index.js'
+import type { MachineStatus } from '../../lib/kubernetes/health/index.js'
 import { defaultPoolName, isKabukiNodeName } from '../../lib/kubernetes/names/index.js'
 import { formatCount, truncateToWidth } from '../../lib/runtime/std/index.js'
 import { formatTable } from './table.js'
@@ -62,24 +62,4 @@ function shorten(name: string, width: number): string {
   if (name.length <= width) return name
   const endLength = width / 2
   return truncateToWidth(name, width - endLength) + name.slice(-endLength)
-}
-
-/** Replaces the problems of a zone's or pool's nodes by one, if all of them are down or all are paused. */
-export function foldNodeProblems(problems: readonly Problem[], machines: readonly MachineStatus[]): readonly Problem[] {
-  if (!hasNodeGroups(machines)) return problems
-  const resumable = new Set(problems.map(({ resume }) => resume))
-  const outages = new Map<string, Problem>()
-  for (const kind of ['zone', 'pool'] as const)
-    for (const [group, nodes] of Map.groupBy(machines, machine => machine[kind])) {
-      const { state } = nodes[0] as MachineStatus
-      const isOut = state !== 'up' && nodes.every(node => node.state === state)
-      if (group === undefined || nodes.length < 2 || !isOut || nodes.every(({ name }) => outages.has(name))) continue
-      const subject = `${kind}/${group}`
-      const text = `all ${nodes.length} nodes of ${subject} are ${state}`
-      const canResume = nodes.every(({ name }) => resumable.has(name))
-      const outage: Problem = { kind: 'component', subject, level: 'bad', text, ...(canResume && { resume: subject }) }
-      for (const { name } of nodes) outages.getOrInsert(name, outage)
-    }
-  const outageOf = ({ subject }: Problem): Problem | undefined => outages.get(subject.replace(/^minions\//, ''))
-  return [...new Set(problems.map(problem => outageOf(problem) ?? problem))]
 }

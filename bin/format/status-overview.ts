@@ -6,6 +6,7 @@ import {
   type ActorLine,
   type ClusterStatus,
   type ClusterStatusReport,
+  foldNodeProblems,
   type MachineStatus,
   type Problem,
   selectProblems,
@@ -24,7 +25,7 @@ import {
 import { wrapHints } from '../npx-prefix.js'
 import { renderExternalNodes } from './external-nodes.js'
 import { leadersByComponent } from './leaders.js'
-import { foldNodeProblems, hasNodeGroups, type NodeLine, renderNodeGroups } from './node-groups.js'
+import { hasNodeGroups, type NodeLine, renderNodeGroups } from './node-groups.js'
 
 const labelWidth = 13
 const machinesMax = 12 // With more machines, similar ones share a line.

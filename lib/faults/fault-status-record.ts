@@ -44,7 +44,7 @@ export function faultRecordOf(
 ): FaultRecord {
   const warnings = [...misses.map(({ text }) => text), ...advice]
   const names = [affectedNames(hit), hit.sides[1]]
-  const displayTargets = fault.targets.map((text, at) => formatNames(names[at] ?? []) || text)
+  const displayTargets = fault.targets.map((text, at) => formatTarget(text, names[at] ?? []))
   return {
     id,
     fault,
@@ -58,6 +58,14 @@ export function faultRecordOf(
     ...(untilMs !== undefined && { untilMs }),
     ...(hits !== undefined && faultKindOf(fault).countsHits === true && { hits: 0, ...hits[id] })
   }
+}
+
+/** A zone or a pool with more nodes is not spelled out. */
+const groupNamesMax = 3
+
+function formatTarget(text: string, names: readonly string[]): string {
+  const isLargeGroup = /^(zone|pool)\/[^,]+$/.test(text) && names.length > groupNamesMax
+  return isLargeGroup ? `${names.length} nodes of ${text}` : formatNames(names) || text
 }
 
 /** Returns text such as `never fired` or `fired 3 times`, which starts with `subject`, or the kind's own. */

@@ -146,7 +146,7 @@ t.test('nodes of pools, and those with any name, keep their addresses when the p
   t.equal(await cluster.kubectlOk('exec', 'p', '--', 'echo', 'hello'), 'hello\n')
   t.equal(await cluster.kubectlOk('logs', 'p'), 'started\n')
   t.match(await cluster.kabukiOk('status'), /^web +b +up +1 container +1 node$/m)
-  t.match(await cluster.kabukiOk('chaos', 'pause', 'pool/db'), /paused db-1/)
+  t.match(await cluster.kabukiOk('chaos', 'pause', 'pool/db'), /paused machine db-1/)
   t.match(await cluster.kabukiOk('why', 'pool/db'), /db-1/)
 
   await cluster.end('SIGKILL')

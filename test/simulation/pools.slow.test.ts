@@ -52,6 +52,9 @@ t.test('pods find the labels, taints and allocatable resources of their pools', 
   t.type(cluster.host.revisionOf('Pod'), 'number', 'a fault of a node does not count as one of the API')
   t.throws(() => cluster.inject('kill', 'pool/db'), /there is no pool "db": the pools are general, gpu/)
   t.throws(() => cluster.inject('terminate', 'gpu-1'), /not a cloud instance/)
+  for (let count = 0; count < 2; count++) cluster.resultOf(cluster.host.addNode({ pool: 'general' }))
+  cluster.inject('skew', 'pool/general', { by: '1s' })
+  t.match(cluster.host.cluster.activeFaults.at(-1).sentence, /4 nodes of pool\/general/)
 })
 
 t.test('an added node with a dotted name serves, calls, fails and is removed like any other', async t => {

@@ -16,6 +16,7 @@ export { type RunningPod, runningPodsOf } from './deleted-pods.js'
 export { externalNodesOf } from './external-nodes.js'
 export { claimsLeadership, type Leadership, leaderFlagsOf, leadershipOf } from './leadership.js'
 export { describeLinks, linkPhrases } from './link-fault-descriptions.js'
+export { foldNodeProblems } from './node-outages.js'
 export { containerHealth, type Health, type HealthLevel, hasHealth, healthOf } from './object-health.js'
 export {
   buildOwnershipGraph,

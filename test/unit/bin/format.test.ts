@@ -205,7 +205,11 @@ general                region-1b   up      300 pods            150 nodes`
 
 t.test('the status overview reports a zone that is down as one problem', async t => {
   const states = { 'a-1': 'down', 'a-2': 'down', 'b-1': 'down', 'b-2': 'up' } as const
-  const machines = Object.entries(states).map(([name, state]) => ({ ...machine(name, state), pool: 'p', zone: name[0] }))
+  const machines = Object.entries(states).map(([name, state]) => ({
+    ...machine(name, state),
+    pool: 'p',
+    zone: name[0]
+  }))
   const problems = ['a-1', 'a-2', 'b-1'].flatMap(name => [
     { kind: 'component', subject: name, level: 'bad', text: `${name} is down`, resume: name },
     { kind: 'node', subject: `minions/${name}`, level: 'bad', text: `Node ${name}: NotReady` }

@@ -56,7 +56,7 @@ export { describeMessage, type MessageTopic, topicOf, topics } from './messages/
 export { messageLabelsOf } from './messages/message-labels.js'
 export { findCreatingRequest } from './messages/message-revision-links.js'
 export { lastBurstOf, type MessageHighlight, messagesOfStep, messagesOfSteps } from './messages/step-messages.js'
-export { groupNodes } from './node-groups.js'
+export { groupedProblemsAt, groupNodes } from './node-groups.js'
 export { nodeWaitAt } from './node-waits.js'
 export { type ContainerView, containersOf, describeShellExit, parseErrorMessage } from './objects/containers.js'
 export { diffObjects } from './objects/differences.js'

@@ -1,8 +1,11 @@
 // Groups the nodes of the machine list by pool and zone.
 
+import { foldNodeProblems, type Problem } from '../../../kubernetes/health/index.js'
 import { defaultPoolName } from '../../../kubernetes/names/index.js'
+import type { ClusterHistory } from '../../../observability/history/cluster/index.js'
+import { problemsAt } from '../../../observability/history/story/index.js'
 import { compareNatural } from './formatting.js'
-import type { MachineView } from './machine-list.js'
+import { type MachineView, machineListAt } from './machine-list.js'
 
 export interface NodeGroup {
   /** A text such as "general · zone-a". It is '' if all nodes are in the default pool and in no zone. */
@@ -33,4 +36,9 @@ export function groupTargetsOf(nodes: readonly MachineView[]): string[] {
     const names = new Set(builtIn.map(node => node[kind]))
     return names.size < 2 ? [] : [...names].flatMap(name => (name === undefined ? [] : [`${kind}/${name}`])).sort()
   })
+}
+
+export function groupedProblemsAt(history: ClusterHistory, us: number): readonly Problem[] {
+  const problems = problemsAt(history, us)
+  return problems.length === 0 ? problems : foldNodeProblems(problems, machineListAt(history, us).workers)
 }

@@ -2,13 +2,8 @@
 // list.
 
 import type { ClusterHistory } from '../../../observability/history/cluster/index.js'
-import {
-  abbreviateLongWords,
-  problemsAt,
-  quorumSubject,
-  selectProblems
-} from '../../../observability/history/story/index.js'
-import { activeFaultsAt, type Problem, podFaultProblems, withoutCommands } from '../views/index.js'
+import { abbreviateLongWords, quorumSubject, selectProblems } from '../../../observability/history/story/index.js'
+import { activeFaultsAt, groupedProblemsAt, type Problem, podFaultProblems, withoutCommands } from '../views/index.js'
 import type { DashboardState } from './dashboard-state.js'
 import { useThrottled } from './throttled-signal.js'
 
@@ -21,7 +16,7 @@ export const useProblems = (dashboard: DashboardState) =>
   )
 
 const allProblemsAt = (history: ClusterHistory, us: number): Problem[] => [
-  ...problemsAt(history, us),
+  ...groupedProblemsAt(history, us),
   ...podFaultProblems(activeFaultsAt(history, us))
 ]
 
