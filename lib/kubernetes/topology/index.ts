@@ -23,7 +23,6 @@ export {
   listNodes,
   type NodeChanges,
   type NodeSpec,
-  type NodeTaint,
   nodesMax,
   noNodeChanges,
   withNode,
@@ -31,7 +30,7 @@ export {
   withRangesRecorded
 } from './nodes.js'
 export { addedNodesError, bootTimeMsMax, nodeResourcesError, nodesError, readPools } from './pool-options.js'
-export { configuredNodes, type NodePool, nodeCountOf, parseTaint } from './pools.js'
+export { configuredNodes, nodeCountOf, parseTaint } from './pools.js'
 export { podPrefixesOf, proberArgsOf } from './prober.js'
 export { networkedEnvironment, simulatedEnvironment } from './settings-provided-by-host.js'
 export { electionTimeoutRangeMs, heartbeatIntervalRangeMs, storeTimingError } from './store-timing.js'
