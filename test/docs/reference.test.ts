@@ -142,7 +142,7 @@ const notAnnotations = {
 }
 
 t.test('docs/reference/annotations.md has the annotations and labels of the source, and no others', async t => {
-  const source = sourcesOf('lib/kubernetes', 'lib/containers', 'lib/tools/chaos', 'actors')
+  const source = sourcesOf('lib/kubernetes', 'lib/containers', 'lib/tools/chaos', 'lib/tools/exports', 'actors')
   const inSource = [
     ...captures(source, /['`]((?:\w[\w.-]*\.)?(?:kubernetes\.io|k8s\.io|kabuki\.dev|cert-manager\.io)\/[\w.-]*)/g),
     ...captures(source, /(?:const \w*(?:[aA]nnotation|Label) = |(?:annotations|labels)\?\.\[)'([\w.-]+)'/g)

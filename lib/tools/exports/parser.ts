@@ -19,7 +19,7 @@ interface Document {
 /** A dump on standard output has each container's log between its lists. */
 const logsPattern = /^==== START logs for .*?^==== END logs for [^\n]*/gms
 const jsonStart = /^\s*(\[\s*)?\{\s*"/
-const betweenJsonObjects = /(?<=\})\s*\n(?=\{)/
+const betweenJsonObjects = /(?<=\})(?=\s*\n\{)/
 
 export function parseExport(input: string, file: string): ParsedExport {
   const text = input.replace(logsPattern, logs => logs.replace(/[^\n]+/g, ''))
@@ -39,7 +39,7 @@ function parseJsonDocuments(text: string, file: string): Document[] {
       return { value: JSON.parse(piece) }
     } catch (error) {
       const lineInPiece = /\(line (\d+) column \d+\)$/.exec((error as Error).message)?.[1]
-      const linesBefore = pieces.slice(0, index).reduce((sum, before) => sum + before.split('\n').length, 0)
+      const linesBefore = pieces.slice(0, index).reduce((sum, before) => sum + before.split('\n').length - 1, 0)
       const line = lineInPiece === undefined ? undefined : linesBefore + Number(lineInPiece)
       throw errorAt({ file, line }, 'this is not valid JSON, so the file is damaged or was cut off: export it again')
     }
