@@ -8,16 +8,26 @@ import { container, created, exportOf, node, pod, secret, workload } from '../un
 const [first, second, cordoned] = ['ip-10-0-0-1.internal', 'ip-10-0-0-2.internal', 'ip-10-0-0-3.internal']
 const web = workload('Deployment', 'web', { spec: { replicas: 2 } })
 const replicaSet = (hash: string, replicas: number, revision: string) => {
-  const set = workload('ReplicaSet', `web-${hash}`, { labels: { app: 'web', 'pod-template-hash': hash }, owner: web, spec: { replicas } })
+  const set = workload('ReplicaSet', `web-${hash}`, {
+    labels: { app: 'web', 'pod-template-hash': hash },
+    owner: web,
+    spec: { replicas }
+  })
   set.metadata.annotations['deployment.kubernetes.io/revision'] = revision
   return set
 }
 // The two differ only in a value that gets hidden.
 const [oldSet, newSet] = [replicaSet('old', 0, '1'), replicaSet('young', 2, '2')]
 oldSet.spec.template.spec.containers[0].env[0].value = 'earlier'
-const volumeClaimTemplates = [{ metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } } }]
+const volumeClaimTemplates = [
+  { metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } } }
+]
 const db = workload('StatefulSet', 'db', { spec: { replicas: 1, serviceName: 'db', volumeClaimTemplates } })
-const dbSpec = { hostname: 'db-0', subdomain: 'db', volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data-db-0' } }] }
+const dbSpec = {
+  hostname: 'db-0',
+  subdomain: 'db',
+  volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data-db-0' } }]
+}
 const agent = workload('DaemonSet', 'agent')
 const probe = { tcpSocket: { port: 80 } }
 const probed = { containers: [container({ startupProbe: probe, readinessProbe: probe })] }
@@ -28,10 +38,18 @@ const waiting = (reason: string) => ({ state: { waiting: { reason } } })
 const taints = [{ key: 'node.kubernetes.io/unreachable', effect: 'NoSchedule' }]
 
 const objects = [
-  ...[node(first), node(second), node(cordoned, { spec: { unschedulable: true } }), node('dead', { ready: 'Unknown', spec: { taints } })],
+  ...[
+    node(first),
+    node(second),
+    node(cordoned, { spec: { unschedulable: true } }),
+    node('dead', { ready: 'Unknown', spec: { taints } })
+  ],
   ...[web, oldSet, newSet, db, broken],
   ...[first, second].map((name, at) => pod(`web-${at}`, name, newSet, { readySeconds: 40 })),
-  pod('db-0', first, db, { spec: dbSpec, labels: { 'controller-revision-hash': 'db-real', 'statefulset.kubernetes.io/pod-name': 'db-0' } }),
+  pod('db-0', first, db, {
+    spec: dbSpec,
+    labels: { 'controller-revision-hash': 'db-real', 'statefulset.kubernetes.io/pod-name': 'db-0' }
+  }),
   {
     apiVersion: 'v1',
     kind: 'PersistentVolume',
@@ -43,7 +61,9 @@ const objects = [
       csi: { driver: 'block.example.com', volumeHandle: 'vol-1' }
     }
   },
-  ...[first, second, cordoned].map((name, at) => pod(`agent-${at}`, name, agent, { labels: { 'controller-revision-hash': 'real' } })),
+  ...[first, second, cordoned].map((name, at) =>
+    pod(`agent-${at}`, name, agent, { labels: { 'controller-revision-hash': 'real' } })
+  ),
   pod('probed', first, undefined, { spec: probed }),
   pod('unready', first, undefined, { spec: probed, ready: false }),
   pod('relabelled', first, undefined, { spec: { nodeSelector: { disk: 'ssd' } } }),
@@ -51,23 +71,40 @@ const objects = [
   pod('crashing', second, undefined, { ...waiting('CrashLoopBackOff'), lastState: { terminated: { exitCode: 1 } } }),
   pod('broken-0', second, broken, waiting('ImagePullBackOff')),
   pod('pending', undefined, undefined, { spec: { nodeSelector: { gpu: 'true' } } }),
-  { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web', namespace: 'shop' }, spec: { clusterIP: '192.0.2.9', externalIPs: ['192.0.2.10'], selector: { app: 'web' }, ports: [{ port: 80 }] } }
+  {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'web', namespace: 'shop' },
+    spec: { clusterIP: '192.0.2.9', externalIPs: ['192.0.2.10'], selector: { app: 'web' }, ports: [{ port: 80 }] }
+  }
 ]
 
 function start(cluster = {}) {
   const trace = []
-  const host = new SimulatedHost({ cluster: { stores: 1, ...cluster }, export: exportOf(objects) }, { cast, seed: 1, record: record => trace.push(record) })
+  const host = new SimulatedHost(
+    { cluster: { stores: 1, ...cluster }, export: exportOf(objects) },
+    { cast, seed: 1, record: record => trace.push(record) }
+  )
   host.start()
   const pods = () => host.storedObjects('pods').value
   const wait = (seconds: number) => host.cluster.world.run(host.nowMs() + seconds * 1000)
-  const remove = (name: string) => host.request({ method: 'DELETE', path: `/api/v1/namespaces/shop/pods/${name}` }, 5_000)
+  const remove = (name: string) =>
+    host.request({ method: 'DELETE', path: `/api/v1/namespaces/shop/pods/${name}` }, 5_000)
   return { host, trace, pods, wait, remove }
 }
 
 const conditionOf = ({ status }, type: string) => status.conditions?.find(condition => condition.type === type)
 const isReady = (each): boolean => conditionOf(each, 'Ready')?.status === 'True'
 const summaryOf = (each): string =>
-  [each.metadata.name, each.metadata.uid, each.metadata.creationTimestamp, each.spec.nodeName, each.status.phase, isReady(each), each.metadata.ownerReferences?.[0].name].join(' ')
+  [
+    each.metadata.name,
+    each.metadata.uid,
+    each.metadata.creationTimestamp,
+    each.spec.nodeName,
+    each.status.phase,
+    isReady(each),
+    each.metadata.ownerReferences?.[0].name
+  ].join(' ')
 const exportedPods = objects.filter(({ kind }) => kind === 'Pod')
 const reasonOf = (each): string => each.status.containerStatuses[0].state.waiting?.reason
 
@@ -82,7 +119,10 @@ for (const kubernetesVersion of ['1.34', '1.37'])
     t.equal(reasonOf(named('broken-0')), 'ImagePullBackOff')
     t.ok(named('crashing').status.containerStatuses[0].restartCount > 1)
     t.equal(named('web-0').status.containerStatuses[0].restartCount, 0)
-    t.equal(host.storedObjects('minions').value.find(({ metadata }) => metadata.name === cordoned).spec.unschedulable, true)
+    t.equal(
+      host.storedObjects('minions').value.find(({ metadata }) => metadata.name === cordoned).spec.unschedulable,
+      true
+    )
     t.ok(host.clusterMs() - Date.parse(created) < 86_600_000, 'the clock goes on from the export')
     const recorded = JSON.stringify(trace.filter(({ what }) => what === 'object'))
     t.notMatch(recorded, secret)
@@ -91,7 +131,15 @@ for (const kubernetesVersion of ['1.34', '1.37'])
 
 t.test('a replacement takes as long as the exported pods, gets their volume, or is stuck like them', async t => {
   const { host, pods, wait, remove } = start()
-  host.request({ method: 'PATCH', path: `/api/v1/nodes/${first}`, body: { spec: { unschedulable: true } }, contentType: 'application/merge-patch+json' }, 5_000)
+  host.request(
+    {
+      method: 'PATCH',
+      path: `/api/v1/nodes/${first}`,
+      body: { spec: { unschedulable: true } },
+      contentType: 'application/merge-patch+json'
+    },
+    5_000
+  )
   wait(1)
   for (const name of ['web-0', 'db-0', 'broken-0']) remove(name)
   wait(60)
@@ -100,7 +148,10 @@ t.test('a replacement takes as long as the exported pods, gets their volume, or 
   const timeOf = (type: string): number => Date.parse(conditionOf(replacementOf('web'), type).lastTransitionTime)
   t.ok(Math.abs(timeOf('Ready') - timeOf('PodScheduled') - 40_000) <= 2_000)
   t.ok(isReady(replacementOf('db')))
-  t.strictSame(host.storedObjects('volumeattachments').value.map(({ spec, status }) => [spec.nodeName, status.attached]), [[second, true]])
+  t.strictSame(
+    host.storedObjects('volumeattachments').value.map(({ spec, status }) => [spec.nodeName, status.attached]),
+    [[second, true]]
+  )
   t.equal(reasonOf(replacementOf('broken')), 'ImagePullBackOff')
 })
 
@@ -115,6 +166,17 @@ t.test('the containers of the export do not survive a reboot', async t => {
 t.test('a smaller pool starts without some nodes, and their pods are replaced', async t => {
   const { host, pods, wait } = start({ pools: { worker: { nodes: 1 } } })
   wait(60)
-  t.strictSame(host.storedObjects('minions').value.map(({ metadata }) => metadata.name).sort(), ['dead', first])
-  t.strictSame(pods().filter(({ metadata }) => metadata.labels.app === 'web').map(isReady), [true, true])
+  t.strictSame(
+    host
+      .storedObjects('minions')
+      .value.map(({ metadata }) => metadata.name)
+      .sort(),
+    ['dead', first]
+  )
+  t.strictSame(
+    pods()
+      .filter(({ metadata }) => metadata.labels.app === 'web')
+      .map(isReady),
+    [true, true]
+  )
 })

@@ -32,9 +32,18 @@ export const container = (fields = {}) => ({
   ...fields
 })
 
-const templateOf = (labels: object, spec = {}) => ({ metadata: { labels }, spec: { containers: [container()], ...spec } })
+const templateOf = (labels: object, spec = {}) => ({
+  metadata: { labels },
+  spec: { containers: [container()], ...spec }
+})
 
-export const referenceTo = ({ apiVersion, kind, metadata: { name, uid } }) => ({ apiVersion, kind, name, uid, controller: true })
+export const referenceTo = ({ apiVersion, kind, metadata: { name, uid } }) => ({
+  apiVersion,
+  kind,
+  name,
+  uid,
+  controller: true
+})
 
 export function workload(kind: string, name: string, { labels = { app: name }, owner, spec = {}, podSpec = {} } = {}) {
   return {
@@ -64,7 +73,15 @@ export function pod(name: string, nodeName: string | undefined, owner, options =
     podIP: '192.0.2.7',
     startTime: created,
     conditions: [isTrue('PodScheduled'), { ...isTrue('Ready', readySeconds), status: ready ? 'True' : 'False' }],
-    containerStatuses: podSpec.containers.map(({ name, image }) => ({ name, image, imageID: '', ready, restartCount: 0, state, lastState }))
+    containerStatuses: podSpec.containers.map(({ name, image }) => ({
+      name,
+      image,
+      imageID: '',
+      ready,
+      restartCount: 0,
+      state,
+      lastState
+    }))
   }
   return {
     apiVersion: 'v1',

@@ -45,7 +45,10 @@ t.test('a damaged export gets an error that quotes none of its values', async t 
     [() => parseExport(yaml.replace(/^kind: List\n/m, ''), 'prod.yaml'), /^prod\.yaml:1: .* cut off/],
     [() => parseExport(yaml.replace(secret, `*${secret}`), 'prod.yaml'), /^prod\.yaml:\d+: this is not valid YAML/],
     [() => parseExport(json.replace(`"${secret}"`, secret), 'prod.json'), /^prod\.json.*: this is not valid JSON/],
-    [() => exportOf([node('n1'), { ...web, spec: { ...web.spec, replicas: 'two' } }]), /ReplicaSet shop\/web is invalid/],
+    [
+      () => exportOf([node('n1'), { ...web, spec: { ...web.spec, replicas: 'two' } }]),
+      /ReplicaSet shop\/web is invalid/
+    ],
     [() => exportOf([node('n1'), { ...web, spec: { template: web.spec.template } }]), /is invalid.*spec\.selector/],
     [() => exportOf([node('n2'), ...objects.slice(1)]), /nodes that the export lacks \(n1\)/],
     [() => exportOf([web]), /has no Nodes/],
@@ -85,7 +88,10 @@ t.test('no value of a Secret, a ConfigMap or a variable is left', async t => {
   const containers = [container({ args: [`--password=${secret}`], readinessProbe: probe, lifecycle })]
   const cluster = exportOf([
     ...objects,
-    pod('job', 'n1', undefined, { spec: { containers }, state: { waiting: { reason: 'RunContainerError', message: secret } } }),
+    pod('job', 'n1', undefined, {
+      spec: { containers },
+      state: { waiting: { reason: 'RunContainerError', message: secret } }
+    }),
     { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, data: { password: btoa(secret) } },
     { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'db' }, data: { password: secret } },
     { apiVersion: 'example.com/v1', kind: 'Database', metadata: { name: 'db' }, spec: { password: secret } }
@@ -111,7 +117,11 @@ t.test('what pods refer to is rebuilt from them', async t => {
 t.test('a template gets what admission added to its pods', async t => {
   const proxy = { name: 'proxy', image: 'mesh', resources: { requests: { cpu: '100m' } } }
   const tolerations = [{ key: 'gpu', operator: 'Exists' }]
-  const cluster = exportOf([node('n1'), web, pod('web-a', 'n1', web, { spec: { containers: [container(), proxy], tolerations } })])
+  const cluster = exportOf([
+    node('n1'),
+    web,
+    pod('web-a', 'n1', web, { spec: { containers: [container(), proxy], tolerations } })
+  ])
   const { spec } = find(cluster, 'ReplicaSet', 'web').spec.template
   t.hasStrict(spec.containers[1], proxy)
   t.strictSame(spec.tolerations, tolerations)
