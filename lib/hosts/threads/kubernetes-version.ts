@@ -1,4 +1,4 @@
-// Chooses the Kubernetes version to start: the option first, then the environment, then the export or the data directory.
+// Chooses the Kubernetes version to start: the option, the environment, and then the export or the data directory.
 
 import {
   defaultVersion,

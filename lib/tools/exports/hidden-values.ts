@@ -23,8 +23,9 @@ export function hideValues(object: ApiObject): void {
 }
 
 function dropDocuments(metadata: ObjectMeta | undefined): void {
-  for (const [key, value] of Object.entries(metadata?.annotations ?? {}))
-    if (documentPattern.test(value)) delete metadata?.annotations?.[key]
+  if (metadata?.annotations === undefined) return
+  const kept = Object.entries(metadata.annotations).filter(([, value]) => !documentPattern.test(value))
+  metadata.annotations = Object.fromEntries(kept)
 }
 
 const withEachValue = (data: Readonly<Record<string, string>>, value: string): Record<string, string> =>

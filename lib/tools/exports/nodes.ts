@@ -23,9 +23,9 @@ const instanceTypeLabels = ['node.kubernetes.io/instance-type', 'beta.kubernetes
 const legacyZoneLabel = 'failure-domain.beta.kubernetes.io/zone'
 
 export function poolOf(labels: Readonly<Record<string, string>>): string {
-  const keys = Object.keys(labels).filter(key => labels[key] !== '')
+  const keys = Object.keys(labels).filter(key => getOwn(labels, key) !== '')
   const [poolKey] = poolLabelPatterns.flatMap(pattern => keys.filter(key => pattern.test(key)))
-  if (poolKey !== undefined) return labels[poolKey] as string
+  if (poolKey !== undefined) return getOwn(labels, poolKey) as string
   const roles = Object.keys(labels).flatMap(key => (key.startsWith(rolePrefix) ? key.slice(rolePrefix.length) : []))
   if (roles.some(role => ['control-plane', 'controlplane', 'master'].includes(role))) return 'control-plane'
   const instanceType = instanceTypeLabels.map(key => getOwn(labels, key)).find(Boolean)

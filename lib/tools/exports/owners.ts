@@ -9,6 +9,7 @@ import {
   controllerReference,
   type OwnerReference
 } from '../../kubernetes/object/index.js'
+import { getOwn } from '../../runtime/std/index.js'
 import type { ObjectDecoder } from './decoder.js'
 import type { ObjectSet } from './object-set.js'
 import { byAge, containersIn, isActive, isTokenVolume, podOwnerKinds } from './pod-specs.js'
@@ -92,7 +93,8 @@ function rebuildOwner(objects: ObjectSet, pods: readonly Pod[]): ApiObject & { s
 
 function commonLabelsOf(pods: readonly Pod[], ownerUid: string): Record<string, string> {
   const common = Object.entries(pods[0]?.metadata.labels ?? {}).filter(
-    ([key, value]) => !perPodLabels.includes(key) && pods.every(({ metadata }) => metadata.labels?.[key] === value)
+    ([key, value]) =>
+      !perPodLabels.includes(key) && pods.every(({ metadata }) => getOwn(metadata.labels, key) === value)
   )
   if (common.length > 0) return Object.fromEntries(common)
   for (const { metadata } of pods) metadata.labels = { ...metadata.labels, [ownerLabel]: ownerUid }

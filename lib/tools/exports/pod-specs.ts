@@ -1,7 +1,7 @@
 // Finds the pod specs in objects, and the pods of workloads.
 
 import type { Container, CronJob, Pod, PodSpec, PodTemplateSpec } from '../../kubernetes/kinds/index.js'
-import { type ApiObject, controllerOf } from '../../kubernetes/object/index.js'
+import { type ApiObject, controllerOf, parseTime } from '../../kubernetes/object/index.js'
 import type { ObjectSet } from './object-set.js'
 
 export interface Workload extends ApiObject {
@@ -39,8 +39,8 @@ export const isActive = (pod: Pod): boolean => !isFinished(pod) && pod.metadata.
 
 export const isTokenVolume = ({ name }: { readonly name: string }): boolean => name.startsWith('kube-api-access-')
 
-export const byAge = (a: ApiObject, b: ApiObject): number =>
-  (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? '')
+const createdMsOf = ({ metadata }: ApiObject): number => parseTime(metadata.creationTimestamp ?? '') ?? 0
+export const byAge = (a: ApiObject, b: ApiObject): number => createdMsOf(a) - createdMsOf(b)
 
 export function annotate(template: PodTemplateSpec, key: string, value: string): void {
   template.metadata ??= {}

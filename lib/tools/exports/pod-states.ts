@@ -9,6 +9,7 @@ import {
   stuckContainersAnnotation
 } from '../../kubernetes/names/index.js'
 import { findCondition } from '../../kubernetes/object/index.js'
+import { getOwn } from '../../runtime/std/index.js'
 import type { ObjectSet } from './object-set.js'
 import { annotate, isActive, podOwnersOf } from './pod-specs.js'
 
@@ -23,7 +24,7 @@ export function keepPodStates(objects: ObjectSet): void {
       for (const template of [owner.spec.template, ...pods]) annotate(template, runSecondsAnnotation, 'never')
     for (const key of [stuckContainersAnnotation, failingProbesAnnotation]) {
       const [value, ...others] = new Set(
-        pods.filter(pod => pod.spec.nodeName).map(pod => pod.metadata.annotations?.[key])
+        pods.filter(pod => pod.spec.nodeName).map(pod => getOwn(pod.metadata.annotations, key))
       )
       if (value !== undefined && others.length === 0) annotate(owner.spec.template, key, value)
     }

@@ -1,4 +1,4 @@
-// Replaces every address of an exported cluster with one of the new cluster, so that nothing can connect to the old one.
+// Replaces every address of an exported cluster with one of the new cluster, so that nothing connects to the old one.
 
 import type { Node, Pod, Service } from '../../../kubernetes/kinds/index.js'
 import { addressIn, nodeAddressIn } from '../../../kubernetes/network/index.js'

@@ -5,6 +5,7 @@ import { formatYaml } from '../../../../lib/kubernetes/yaml/index.js'
 import { parseExport } from '../../../../lib/tools/exports/index.js'
 import { isExport, readExport } from '../../../../lib/tools/exports/node/index.js'
 import { nearestVersion, poolOf } from '../../../../lib/tools/exports/nodes.js'
+import { testdir } from '../../../support/testdir.js'
 import { container, exportOf, listOf, node, pod, secret, workload } from './exported-objects.js'
 
 const web = workload('ReplicaSet', 'web')
@@ -17,8 +18,8 @@ const indented = (value: object): string => `${JSON.stringify(value, undefined, 
 t.test('every format that kubectl prints gives the same cluster', async t => {
   const [nodes, sets, pods] = objects.map(typedList).map(indented)
   const log = `==== START logs for container main of pod shop/web-a ====\n{"level": "no JSON\n==== END logs for container main of pod shop/web-a ====\n`
-  const folder = t.testdir({
-    'list.yaml': formatYaml(structuredClone(JSON.parse(indented(listOf(objects))))),
+  const folder = testdir(t, {
+    'list.yaml': formatYaml(JSON.parse(indented(listOf(objects)))),
     'list.json': indented(listOf(objects)),
     'windows.json': Buffer.from(`\ufeff${indented(listOf(objects)).replaceAll('\n', '\r\n')}`, 'utf16le'),
     'dump.txt': nodes + sets + pods + log,
@@ -43,7 +44,10 @@ t.test('a damaged export gets an error that quotes none of its values', async t 
   const json = indented(listOf(objects))
   const cases = [
     [() => parseExport(yaml.replace(/^kind: List\n/m, ''), 'prod.yaml'), /^prod\.yaml:1: .* cut off/],
-    [() => parseExport(yaml.replace(secret, `*${secret}`), 'prod.yaml'), /^prod\.yaml:\d+: this is not valid YAML/],
+    [
+      () => parseExport(yaml.replace(`value: ${secret}`, `value: *${secret}`), 'prod.yaml'),
+      /^prod\.yaml:\d+: this is not valid YAML/
+    ],
     [() => parseExport(json.replace(`"${secret}"`, secret), 'prod.json'), /^prod\.json.*: this is not valid JSON/],
     [
       () => exportOf([node('n1'), { ...web, spec: { ...web.spec, replicas: 'two' } }]),
@@ -56,7 +60,7 @@ t.test('a damaged export gets an error that quotes none of its values', async t 
     [() => exportOf(Array.from({ length: 2_001 }, (_, at) => node(`n${at}`))), /2001 Nodes, and the limit is 2000/]
   ]
   for (const [read, message] of cases) {
-    const error = t.throws(read, message)
+    const error = t.throws(read, message, String(message))
     t.notMatch(error.message, secret)
   }
 })
