@@ -46,7 +46,7 @@ t.test('a damaged export gets an error that quotes none of its values', async t 
     [() => parseExport(yaml.replace(/^kind: List\n/m, ''), 'prod.yaml'), /^prod\.yaml:1: .* cut off/],
     [
       () => parseExport(yaml.replace(`value: ${secret}`, `value: *${secret}`), 'prod.yaml'),
-      /^prod\.yaml:\d+: this is not valid YAML/
+      /^prod\.yaml: this is not valid YAML \(unknown anchor\)/
     ],
     [() => parseExport(json.replace(`"${secret}"`, secret), 'prod.json'), /^prod\.json.*: this is not valid JSON/],
     [
