@@ -5,6 +5,7 @@ import type { ManifestObject } from '../../../manifests/index.js'
 import { objectName } from '../../diagnosis/index.js'
 import { imagesOf, objectsOf, type PreparedManifest, type ScenarioSettings, workloadsOf } from '../application.js'
 import { about, describeChanges, describeCluster, describePrograms } from './assumptions.js'
+import { isClusterObject } from './cluster-objects.js'
 import { type ClusterPlan, hastenStarts, planCluster } from './cluster-plan.js'
 import { adaptIngresses, routerClass } from './ingresses.js'
 import { adaptToKubelets, needsOtherPlatform } from './node-labels.js'
@@ -39,14 +40,12 @@ interface Supplies extends Pick<Setup, 'manifests' | 'placeholders' | 'provision
   readonly notes: readonly string[]
 }
 
-/** It changes the objects of `prepared`. */
-export function setUp(
-  prepared: readonly PreparedManifest[],
-  settings: ScenarioSettings,
-  options: SetupOptions = {}
-): Setup {
+/** It changes the objects of `all`. */
+export function setUp(all: readonly PreparedManifest[], settings: ScenarioSettings, options: SetupOptions = {}): Setup {
   const { isSimulated = () => false, losesZones = true } = options
-  const written = objectsOf(prepared.filter(({ guess }) => guess !== 'namespace'))
+  const written = objectsOf(all.filter(({ guess }) => guess !== 'namespace'))
+  const prepared = all.filter(({ object }) => !isClusterObject(object, settings))
+  const ofCluster = written.filter(object => isClusterObject(object, settings)).map(objectName)
   const nothing: Supplies = { manifests: prepared, placeholders: [], provisioned: [], nodesMin: 0, notes: [] }
   try {
     const { nodesMin, notes, ...supplied } = settings.hasPlaceholders ? supply(prepared, settings) : nothing
@@ -61,6 +60,7 @@ export function setUp(
       ...describePrograms(manifests, plan, settings),
       ...about(hasty, list => `These listen sooner, before their probes give up (--listen-after): ${list}.`),
       ...describeChanges(prepared),
+      ...about(ofCluster, list => `Every cluster has its own of these, so they were left out: ${list}.`),
       ...notes,
       ...about(provisioned, list => `A volume was provisioned for ${list}. Pass the PersistentVolume to use that one.`)
     ]

@@ -139,3 +139,21 @@ t.test(
     t.match(calling.findings, [{ id: 'liveness-probe:deployment/calling', title: /rests on a guess/ }])
   }
 )
+
+t.test("another cluster's Services kubernetes and kube-dns neither stop the calls nor cost the verdict", async t => {
+  const text = listOf(
+    ...web,
+    { ...deployment('coredns', { replicas: 2 }), metadata: { name: 'coredns', namespace: 'kube-system' } },
+    { ...service('coredns'), metadata: { name: 'kube-dns', namespace: 'kube-system' } },
+    serviceWith('kubernetes', { selector: undefined, ports: [{ name: 'https', port: 443, targetPort: 6443 }] })
+  )
+  const report = await simulate(testdir(t), text, ['pod-dies'], { triesPatches: false })
+  t.equal(report.result, 'passed')
+  t.strictSame(statusesOf(report), {
+    'deployment/web': 'exercised',
+    'service/web': 'exercised',
+    'deployment/coredns.kube-system': 'exercised',
+    'service/kube-dns.kube-system': 'left-out',
+    'service/kubernetes': 'left-out'
+  })
+})

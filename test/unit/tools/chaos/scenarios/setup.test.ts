@@ -163,3 +163,29 @@ t.test('a missing class is a file share if it is named like one, and the assumpt
     t.equal(/guesses that these are file shares/.test(assumptions.join('\n')), isShare)
   }
 })
+
+t.test("a cluster's own Services, their endpoints and its mirror pods are left out", async t => {
+  const dns = { name: 'kube-dns', namespace: 'kube-system' }
+  const sliceOf = (name, namespace) => ({
+    apiVersion: 'discovery.k8s.io/v1',
+    kind: 'EndpointSlice',
+    metadata: { name: `${name}-x`, namespace, labels: { 'kubernetes.io/service-name': name } }
+  })
+  const mirror = { name: 'etcd-a', annotations: { 'kubernetes.io/config.mirror': 'hash' } }
+  const objects = [
+    service('kubernetes'),
+    { apiVersion: 'v1', kind: 'Endpoints', metadata: { name: 'kubernetes' } },
+    sliceOf('kubernetes', 'default'),
+    { apiVersion: 'v1', kind: 'Pod', metadata: mirror, spec: { containers: [{ name: 'etcd', image: 'etcd' }] } },
+    { ...service('kube-dns'), metadata: dns },
+    { apiVersion: 'v1', kind: 'Endpoints', metadata: dns },
+    sliceOf('kube-dns', 'kube-system'),
+    { ...service('kubernetes'), metadata: { name: 'kubernetes', namespace: 'shop' } },
+    service('kube-dns')
+  ]
+  const installed = settings =>
+    setupOf(objects, settings).manifests.map(({ object }) => objects.indexOf(object))
+  t.strictSame(installed({}), [7, 8])
+  t.strictSame(installed({ hasPlaceholders: false }), [7, 8])
+  t.strictSame(installed({ runtime: 'runc', host: 'threads' }), [4, 5, 6, 7, 8], 'a real DNS server may take over')
+})
