@@ -64,17 +64,21 @@ const stepKinds = [
     ignoreMisses: described('Gives the checks a verdict whatever the fault misses.', { type: 'boolean' })
   },
   {
-    wait: described('Waits for a time, a condition, acknowledged writes, calls, a failover or watchers.', {
-      anyOf: [
-        ref('duration'),
-        ref('condition'),
-        object({ writes: integer(1) }, ['writes']),
-        object({ calls: integer(1) }, ['calls']),
-        object({ failedCalls: integer(1) }, ['failedCalls']),
-        object({ watchers: text('An object, such as service/web.'), namespace }, ['watchers']),
-        object({ failover: { const: true } }, ['failover'])
-      ]
-    }),
+    wait: described(
+      'Waits for a time, a condition, acknowledged writes, calls, a failover, watchers, or a settled cluster.',
+      {
+        anyOf: [
+          ref('duration'),
+          ref('condition'),
+          object({ writes: integer(1) }, ['writes']),
+          object({ calls: integer(1) }, ['calls']),
+          object({ failedCalls: integer(1) }, ['failedCalls']),
+          object({ watchers: text('An object, such as service/web.'), namespace }, ['watchers']),
+          object({ settled: { const: true } }, ['settled']),
+          object({ failover: { const: true } }, ['failover'])
+        ]
+      }
+    ),
     within,
     jitter: described('Adds up to this much to a duration, as the seed chooses.', ref('duration'))
   },
@@ -371,6 +375,8 @@ const fileFields = {
       cloudDisks: described('Gives claims zonal disks.', { type: 'boolean' })
     })
   ),
+  losses: described('Reports the replicas that each workload lost. It implies --sim.', { type: 'boolean' }),
+  ignoreGaps: described('Gives the checks a verdict whatever the export lacks.', { type: 'boolean' }),
   diagnose: described('Names the causes of failed calls, and fails if the manifests could avoid one.', {
     type: 'boolean'
   }),

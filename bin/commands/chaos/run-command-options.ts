@@ -8,6 +8,7 @@ import { parseDuration } from '../../../lib/runtime/std/index.js'
 import { readProbeFlag } from '../../../lib/tools/chaos/experiment/index.js'
 import { holdsManifests, isOptIn, type LiveProbe, liveFaultKinds } from '../../../lib/tools/chaos/runner/index.js'
 import { type Scenario, scenarios } from '../../../lib/tools/chaos/scenarios/index.js'
+import { isExport } from '../../../lib/tools/exports/node/index.js'
 import { dataDirOption, durationOption, integerParser, outputOption, parseFilePath } from '../../arguments.js'
 import { writeError } from '../../output.js'
 import { acceptOption, writeAcceptOption } from '../findings.js'
@@ -72,12 +73,16 @@ const addScenarioOptions = (command: Command): Command =>
   command
     .argument(
       '[files...]',
-      'manifests to test in the standard scenarios (files, folders, kustomizations, Helm charts, or - for standard input), or one experiment; without any, inject random faults',
+      'manifests to test in the standard scenarios (files, folders, kustomizations, Helm charts, or - for standard input), an export of a cluster with its Nodes, or one experiment; without any, inject random faults',
       (text: string, previous: readonly string[] = []) => [...previous, text === '-' ? text : parseFilePath(text)]
     )
-    .optionsGroup('Testing manifests (kabuki chaos run deploy/):')
+    .optionsGroup('Testing manifests or an export (kabuki chaos run deploy/):')
     .option('-n, --namespace <name>', 'the namespace of a chart, and of objects that name none', parseNamespace)
-    .option('--scenarios <list>', `comma-separated scenarios to run: ${scenarioNames}; default: all`, parseScenarios)
+    .option(
+      '--scenarios <list>',
+      `comma-separated scenarios to run: ${scenarioNames}; default: all, or zone-dies, node-lost and drain for an export`,
+      parseScenarios
+    )
     .option(
       '--workload <file>',
       'check data in the scenarios with this workload (docs/reference/scenarios.md)',
@@ -220,7 +225,8 @@ const optionsByKind = {
     'defaultStorageClass',
     'jobs',
     'namespace'
-  ]
+  ],
+  export: ['html', 'junit', 'sim', 'scenarios', 'save', 'verbose', 'jobs', 'patches']
 }
 type RunKind = keyof typeof optionsByKind
 
@@ -231,12 +237,11 @@ async function run(
 ): Promise<void> {
   const isGiven = (name: string): boolean => command.getOptionValueSource(name) === 'cli'
   const kind = kindOf(files, isGiven)
-  const misplaced = Object.values(optionsByKind)
-    .flat()
-    .find(name => isGiven(name) && !optionsByKind[kind].includes(name))
+  const misplaced = findMisplacedOption(kind, options, isGiven)
   if (misplaced !== undefined)
     throw new Error(`--${misplaced.replace(/[A-Z]/g, '-$&').toLowerCase()} ${describeMisplacement(kind, misplaced)}`)
   if (kind === 'experiment') return (await import('./experiment.js')).runExperiment(files[0] as string, options)
+  if (kind === 'export') return (await import('./export.js')).testExport(files, options)
   if (kind === 'manifests')
     return (await import('./scenarios.js')).testManifests(files, {
       ...options,
@@ -247,14 +252,32 @@ async function run(
   return chaosRun(options)
 }
 
+function findMisplacedOption(
+  kind: RunKind,
+  options: ScenarioOptions,
+  isGiven: (option: string) => boolean
+): string | undefined {
+  const ofOtherKinds = Object.values(optionsByKind)
+    .flat()
+    .find(name => isGiven(name) && !optionsByKind[kind].includes(name))
+  if (kind !== 'export') return ofOtherKinds
+  // Its runs try no patches, and have neither a cluster that could be kept nor containers that print.
+  return ofOtherKinds ?? (['patches', 'keep', 'containerOutput'] as const).find(name => options[name] === true)
+}
+
 /** If a file cannot be read, the options decide which kind of run reports that. */
-function kindOf([file, ...others]: readonly string[], isGiven: (option: string) => boolean): RunKind {
+function kindOf(files: readonly string[], isGiven: (option: string) => boolean): RunKind {
+  const [file, ...others] = files
   if (file === undefined) return 'random'
   const hasScenarioOption = optionsByKind.manifests.some(name => isGiven(name) && !fileOptions.includes(name))
-  return others.length > 0 || (holdsManifests(file) ?? hasScenarioOption) ? 'manifests' : 'experiment'
+  const hasManifests = others.length > 0 || holdsManifests(file)
+  if (hasManifests !== false && isExport(files)) return 'export'
+  return (hasManifests ?? hasScenarioOption) ? 'manifests' : 'experiment'
 }
 
 function describeMisplacement(kind: RunKind, option: string): string {
+  if (kind === 'export')
+    return 'does not apply to an export, which runs in the simulator as it is: write the runs out with --save and edit those files, or remove the Nodes to test manifests'
   if (kind === 'experiment') return 'cannot be used with an experiment file, which defines its own faults and checks'
   if (kind === 'manifests')
     return 'does not apply to the standard scenarios: to change them, write them out with --save and edit those files'

@@ -92,7 +92,7 @@ export async function testManifests(sources: readonly string[], options: Scenari
 }
 
 /** Fails early if an output cannot be written, and leaves no stale report behind. */
-function prepareOutputs(sources: readonly string[], { html, junit, save, workload }: ScenarioOptions): void {
+export function prepareOutputs(sources: readonly string[], { html, junit, save, workload }: ScenarioOptions): void {
   if (save !== undefined && existsSync(save) && readdirSync(save).length > 0)
     throw new Error(`--save does not overwrite files, and ${save} is not empty: choose a new folder`)
   if (save !== undefined) mkdirSync(save, { recursive: true })

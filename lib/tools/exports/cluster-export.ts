@@ -19,6 +19,13 @@ export interface ClusterExport {
   readonly filled: readonly ObjectName[]
   /** The objects of kinds that are not restored, such as webhook configurations and custom resources. */
   readonly leftOut: readonly ObjectName[]
+  readonly podWebhooks: readonly PodWebhook[]
+}
+
+/** A webhook that is left out, and that rejects new pods while its Service has no endpoint. */
+export interface PodWebhook {
+  readonly name: string
+  readonly service: { readonly namespace: string; readonly name: string }
 }
 
 export interface ObjectName {

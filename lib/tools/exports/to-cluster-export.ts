@@ -16,6 +16,7 @@ import { fillOwners } from './owners.js'
 import type { ParsedExport } from './parser.js'
 import { isActive } from './pod-specs.js'
 import { keepPodStates } from './pod-states.js'
+import { findPodWebhooks } from './pod-webhooks.js'
 import { keepStartTimes } from './start-times.js'
 import { holdAutoscalers, matchDeploymentsToReplicaSets, matchTemplatesToPods } from './templates.js'
 import { fillVolumes } from './volumes.js'
@@ -72,7 +73,8 @@ export function toClusterExport({ manifests, listedKinds }: ParsedExport, loadSc
     objects: objects.all(),
     kinds: [...new Set([...given.map(({ kind }) => kind), ...listedKinds])].sort(),
     filled: objects.filled.map(nameOf),
-    leftOut
+    leftOut,
+    podWebhooks: findPodWebhooks(given)
   }
 }
 

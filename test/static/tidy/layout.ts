@@ -523,9 +523,18 @@ export const layout: Readonly<Record<string, Folder>> = {
     ],
     types: ['lib/runtime/trace', 'lib/kubernetes/kinds']
   },
+  'lib/tools/chaos/losses': {
+    imports: ['lib/runtime/std', 'lib/kubernetes/object', 'lib/tools/findings', 'lib/tools/chaos/diagnosis'],
+    types: ['lib/kubernetes/kinds']
+  },
+  'lib/tools/chaos/gaps': {
+    imports: ['lib/runtime/std', 'lib/kubernetes/object', ...of('tools/chaos', 'diagnosis losses')],
+    types: ['lib/kubernetes/kinds', ...of('tools', 'manifests exports')]
+  },
   'lib/tools/chaos/experiment': {
     imports: [
       'lib/tools/exports',
+      ...of('tools/chaos', 'losses gaps'),
       'lib/store/operations',
       'lib/runtime/trace',
       'lib/observability/history/why',
@@ -565,13 +574,13 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/runtime/trace',
       'lib/kubernetes/container-environment',
       'lib/runtime/std',
-      ...of('kubernetes', 'object yaml names network'),
+      ...of('kubernetes', 'object yaml names network usage'),
       'lib/io/sockets',
-      ...of('tools/chaos', 'probe diagnosis experiment'),
+      ...of('tools/chaos', 'probe diagnosis losses gaps experiment'),
       'lib/tools/manifests',
       'lib/tools/findings'
     ],
-    types: ['lib/kubernetes/kinds']
+    types: ['lib/kubernetes/kinds', 'lib/kubernetes/topology', 'lib/tools/exports']
   },
 
   'lib/tools/user-actors/entry-point': { imports: base },
@@ -640,9 +649,10 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/containers/directories',
       'lib/tools/study',
       'lib/tools/user-actors/node',
+      'lib/tools/chaos/gaps',
       'lib/tools/chaos/scenarios'
     ],
-    types: ['lib/tools/chaos/diagnosis'],
+    types: ['lib/tools/chaos/diagnosis', 'lib/tools/exports'],
     node: true
   },
 

@@ -15,6 +15,13 @@ import type { ActionStep } from './experiment.js'
 
 type DrainStep = Extract<ActionStep, { verb: 'drain' }>
 
+/** It lets an observer of the run narrow a drain, end it early, and look at the cluster when it has failed. */
+export interface DrainGuard {
+  isEvicted(pod: Pod): boolean
+  isHopeless(): boolean
+  onFailure(): Task<void>
+}
+
 /** This is client-go's default. It applies to each API group, so evictions and reads do not share it. */
 const rateLimit = { qps: 5, burst: 10 }
 const evictionRetryMs = 5_000
@@ -27,18 +34,26 @@ export class Drain {
   readonly #host: ExperimentHost
   readonly #client: ExperimentApiClient
   readonly #step: DrainStep
+  readonly #guard: DrainGuard | undefined
   readonly #evictions = new TokenBucket(rateLimit)
   readonly #reads = new TokenBucket(rateLimit)
   /** The last error of each pod's eviction, by the pod's UID. */
   readonly #errors = new Map<unknown, string>()
 
-  constructor(host: ExperimentHost, client: ExperimentApiClient, step: DrainStep) {
+  constructor(host: ExperimentHost, client: ExperimentApiClient, step: DrainStep, guard?: DrainGuard) {
+    this.#guard = guard
     this.#host = host
     this.#client = client
     this.#step = step
   }
 
-  *run(isOver: () => boolean): Task<ConditionResult> {
+  *run(isLate: () => boolean): Task<ConditionResult> {
+    const result = yield* this.#empty(() => isLate() || this.#guard?.isHopeless() === true)
+    if (!result.holds) yield* this.#guard?.onFailure() ?? []
+    return result
+  }
+
+  *#empty(isOver: () => boolean): Task<ConditionResult> {
     const { node, workloads } = this.#step
     for (;;) {
       const list = yield* this.#client.listPodsOn(node)
@@ -47,7 +62,9 @@ export class Drain {
         yield* sleep(this.#host, pollMs)
         continue
       }
-      const pods = list.value.items.filter(pod => isDrained(pod) && isOfWorkloads(pod, workloads))
+      const pods = list.value.items.filter(
+        pod => isDrained(pod) && isOfWorkloads(pod, workloads) && this.#guard?.isEvicted(pod) !== false
+      )
       if (pods.length === 0) return { holds: true, text: '' }
       if (isOver()) return { holds: false, text: this.#describeObstacle(pods) }
       yield* runUntil(runConcurrently(pods.map(pod => this.#remove(pod))), isOver)

@@ -76,12 +76,15 @@ export function readExperimentDocument(
     seed: ownSeed,
     cluster,
     ...(exported && { export: exported }),
-    simulator: fields.has('simulator') ? readSimulator(fields.map('simulator')) : undefined,
+    simulator:
+      fields.has('simulator') || fields.flag('losses', false) ? readSimulator(fields.map('simulator')) : undefined,
     manifests: reader.manifests(fields, 'manifests'),
     controllers: readControllers(fields, loadController),
     readyWithinMs: readDuration(fields, 'readyWithin') ?? withinMsDefault,
     ready: readMapList(fields, 'ready', objectsMax).map(readAssertion),
     diagnose: fields.flag('diagnose', false),
+    reportsLosses: fields.flag('losses', false),
+    ignoresGaps: fields.flag('ignoreGaps', false),
     probes: readMapList(fields, 'probes', probesMax).map(readProbeWithBounds),
     workload:
       fields.has('workload') || fields.names.includes('workload')
@@ -98,6 +101,8 @@ export function readExperimentDocument(
   }
   fields.text('$schema') // Editors read this field of a JSON file.
   if (fields.has('vary')) fields.fault('vary', 'makes this file a study: run it with `kabuki study`')
+  if (experiment.ignoresGaps === true && experiment.export === undefined)
+    fields.fault('ignoreGaps', 'applies only to an export: add `cluster.from`, or remove it')
   fields.endWithChoices()
   if (fields.faults.length === 0) validateMeasures(fields, experiment)
   if (fields.faults.length === 0) validateBackups(fields, experiment)

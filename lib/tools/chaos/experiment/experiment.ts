@@ -40,6 +40,10 @@ export interface Experiment {
   readonly ready: readonly ExperimentAssertion[]
   /** If true, the run names the causes of failed calls, and fails if the manifests could avoid one. */
   readonly diagnose: boolean
+  /** If true, the run reports what each workload has lost after the last step, instead of awaiting its recovery. */
+  readonly reportsLosses?: boolean
+  /** If true, the checks have a verdict whatever the export lacks. */
+  readonly ignoresGaps?: boolean
   readonly probes: readonly ProbeWithBounds[]
   readonly workload: DataWorkload | undefined
   readonly series: readonly Series[]
@@ -202,6 +206,8 @@ export type StepAction =
       readonly withinMs: number
     }
   | { readonly verb: 'awaitFailover'; readonly withinMs: number }
+  /** The default limit depends on the number of nodes. */
+  | { readonly verb: 'awaitSettling'; readonly withinMs: number | undefined }
   /** The seed chooses how much of `jitterMs` is added. */
   | { readonly verb: 'sleep'; readonly forMs: number; readonly jitterMs: number }
   | { readonly verb: 'wait'; readonly condition: ExperimentCondition; readonly withinMs: number }

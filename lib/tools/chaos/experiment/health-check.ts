@@ -15,6 +15,8 @@ const hasPods = ({ spec, status }: TracedObject): boolean => (status?.desiredNum
 export class HealthCheck {
   /** The number of checked workloads that had pods when they were last read. */
   count = 0
+  /** Returns a test for the workloads of which nothing can be claimed. */
+  findUnknown: () => (workload: TracedObject) => boolean = () => () => false
   readonly #host: ExperimentHost
   readonly #client: ExperimentApiClient
   readonly #healthyUids = new Set<unknown>()
@@ -56,8 +58,10 @@ export class HealthCheck {
       ({ metadata }) => this.#healthyUids.has(metadata.uid) && metadata.deletionTimestamp === undefined
     )
     this.count = checked.filter(hasPods).length
-    return checked
-      .filter(workload => !isHealthy(workload))
+    const unhealthy = checked.filter(workload => !isHealthy(workload))
+    const isUnknown = this.findUnknown()
+    return unhealthy
+      .filter(workload => !isUnknown(workload))
       .map(workload => `${workload.kind} ${workload.metadata.name}: ${healthOf(workload).text}`)
   }
 }

@@ -3,6 +3,7 @@
 import { formatCount, formatDuration } from '../../../runtime/std/index.js'
 import { type Finding, findingId, type Judgement, judge, mergeFindings } from '../../findings/index.js'
 import type { DiagnosedCause } from '../diagnosis/index.js'
+import { lossFindings } from '../losses/index.js'
 import type { ExperimentCheck, ExperimentReport } from './report.js'
 import { isFailedRecovery } from './report.js'
 import { anomalyFindings } from './workload/checks/anomalies.js'
@@ -63,13 +64,16 @@ const workloadFindings = ({ observed, check }: WorkloadReport, where: string): F
     })
 
 /** Every failed check gives at least one finding. */
-function findingsOf(check: ExperimentCheck, { file, diagnosis, workload }: ExperimentReport): Finding[] {
+function findingsOf(check: ExperimentCheck, { file, diagnosis, workload, losses }: ExperimentReport): Finding[] {
   const { group, name, detail, clusterTookMs } = check
   const where = experimentName(file)
   const causes = diagnosis?.causes.filter(({ isAvoidable }) => isAvoidable) ?? []
   if (group === 'diagnosis' && causes.length > 0) return causes.map(cause => causeFinding(cause, where))
   if (group === 'workload' && workload !== undefined) return workloadFindings(workload, where)
   const isDrain = group === 'step' && name.startsWith('drain ')
+  if (group === 'losses' && losses !== undefined) return lossFindings(losses, where)
+  if (isDrain && losses !== undefined && losses.blockers.length > 0)
+    return lossFindings({ ...losses, workloads: [] }, where)
   const blockers = causes.filter(({ id }) =>
     (isDrain ? drainCauses : isFailedRecovery(check) ? stallCauses : []).includes(id)
   )

@@ -9,16 +9,15 @@ import {
 } from '../../../faults/index.js'
 import type { Pod, Service } from '../../../kubernetes/kinds/index.js'
 import { names } from '../../../kubernetes/names/index.js'
-import { matchesLabels, selectorOfMap } from '../../../kubernetes/object/index.js'
 import { workloadClientLabel } from '../clients/index.js'
-import { type ExperimentApiClient, selectAll } from './api-client.js'
+import type { ExperimentApiClient } from './api-client.js'
 import { awaitResult, type ExperimentHost, type Imitation, type Task } from './cluster-interface.js'
 import { type Experiment, formatProblemAt, manifestsOf } from './experiment.js'
 import { findImitations } from './imitated-pods.js'
 import { isWebhookConfiguration } from './installer.js'
-import { couldChange, type MissedPod, type Observed } from './missed-checks.js'
+import { couldChange, type MissedPod, type Observed, servicesOf } from './missed-checks.js'
 import type { Injection } from './step-executor.js'
-import { storagePrefixOf } from './stored-objects.js'
+import { readObjects } from './stored-objects.js'
 
 interface TrackedMiss {
   readonly injection: Injection
@@ -105,8 +104,8 @@ export class MissTracker {
   *#findPods(misses: readonly TrackedMiss[]): Task<void> {
     const ofPods = misses.filter(({ miss }) => miss.places.length > 0)
     if (ofPods.length === 0) return
-    const pods = yield* this.#read<Pod>(names.pods)
-    const services = yield* this.#read<Service>(names.services)
+    const pods = yield* readObjects<Pod>(this.#host, this.#client, names.pods)
+    const services = yield* readObjects<Service>(this.#host, this.#client, names.services)
     for (const tracked of ofPods) {
       if (tracked.miss.text === noStartText) tracked.isVoid ||= hasHeldStart(tracked.miss, pods ?? [])
       else if (pods === undefined || services === undefined) tracked.pods = undefined
@@ -124,15 +123,6 @@ export class MissTracker {
       if (!imitations.some(imitation => isOfRuntimes(imitation, miss))) continue
       known?.set(pod.metadata.uid, { pod, imitations, services: servicesOf(pod, services) })
     }
-  }
-
-  /** The store can be read while the API is down, but an external etcd only through the API. */
-  *#read<T>(kind: (typeof names)['pods']): Task<readonly T[] | undefined> {
-    const stored = this.#host.storedObjects(storagePrefixOf(kind))
-    while (!stored.done) yield
-    if (stored.value !== undefined) return stored.value as readonly T[]
-    const list = yield* this.#client.list(selectAll(kind.plural))
-    return list.ok ? (list.value.items as readonly T[]) : undefined
   }
 }
 
@@ -160,10 +150,3 @@ function placeMatcherOf(places: readonly string[]): (pod: Pod) => boolean {
 
 const isOfRuntimes = (imitation: Imitation | null, { runtimes }: FaultMiss): boolean =>
   runtimes?.some(runtime => (imitation === null ? realRuntimes.includes(runtime) : runtime === imitation)) ?? true
-
-/** A Service without a selector may lead to any pod. */
-const servicesOf = ({ metadata }: Pod, services: readonly Service[]): string[] =>
-  services
-    .filter(service => service.metadata.namespace === metadata.namespace)
-    .filter(({ spec }) => matchesLabels(selectorOfMap(spec.selector), metadata.labels))
-    .map(service => service.metadata.name ?? '')

@@ -6,8 +6,8 @@
 
 import type { FaultMiss } from '../../../faults/index.js'
 import type { Resource } from '../../../kubernetes/client/index.js'
-import type { Pod } from '../../../kubernetes/kinds/index.js'
-import { matchesLabels, parseLabelSelector } from '../../../kubernetes/object/index.js'
+import type { Pod, Service } from '../../../kubernetes/kinds/index.js'
+import { matchesLabels, parseLabelSelector, selectorOfMap } from '../../../kubernetes/object/index.js'
 import { matchesGlob } from '../../../runtime/std/index.js'
 import type { Imitation } from './cluster-interface.js'
 import type { ObjectSelection } from './expected-condition.js'
@@ -19,12 +19,15 @@ export type Observed =
   | { readonly of: 'objects'; readonly selection: ObjectSelection; readonly resource: Resource | undefined }
   | { readonly of: 'calls'; readonly call: ProbeWithBounds['call'] }
 
-export interface MissedPod {
+interface ServedPod {
   readonly pod: Pod
-  /** A container that runs its own program has null. */
-  readonly imitations: readonly (Imitation | null)[]
   /** The Services of its namespace that may lead to it. */
   readonly services: readonly string[]
+}
+
+export interface MissedPod extends ServedPod {
+  /** A container that runs its own program has null. */
+  readonly imitations: readonly (Imitation | null)[]
 }
 
 export interface MissContext {
@@ -81,7 +84,8 @@ function looksInside(observed: Observed): boolean {
   return typeof observed.call !== 'string' && (observed.call.command ?? observed.call.body) !== undefined
 }
 
-function isSelected(missed: MissedPod, observed: Observed): boolean {
+/** Whether a check can depend on a pod that calls nothing. */
+export function isSelected(missed: ServedPod, observed: Observed): boolean {
   switch (observed.of) {
     case 'components':
       return false
@@ -97,7 +101,7 @@ function isSelected(missed: MissedPod, observed: Observed): boolean {
 }
 
 /** Whether the state of the selected objects can follow from that of the pod. */
-function isPartOf({ pod, services }: MissedPod, selection: ObjectSelection, resource: Resource | undefined): boolean {
+function isPartOf({ pod, services }: ServedPod, selection: ObjectSelection, resource: Resource | undefined): boolean {
   const { name = '', namespace, labels } = pod.metadata
   if (resource === undefined) return true
   if (!resource.namespaced || selection.namespace !== namespace) return false
@@ -110,9 +114,16 @@ function isPartOf({ pod, services }: MissedPod, selection: ObjectSelection, reso
   return !['Service', 'Endpoints'].includes(resource.kind) || services.includes(selection.name)
 }
 
-function isCalled({ pod: { metadata }, services }: MissedPod, call: ProbeWithBounds['call']): boolean {
+function isCalled({ pod: { metadata }, services }: ServedPod, call: ProbeWithBounds['call']): boolean {
   if (typeof call === 'string') return false
   const isCaller =
     call.from?.namespace === metadata.namespace && matchesGlob(call.from?.name ?? '', metadata.name ?? '')
   return isCaller || (call.namespace === metadata.namespace && services.includes(call.name))
 }
+
+/** A Service without a selector may lead to any pod. */
+export const servicesOf = ({ metadata }: Pod, services: readonly Service[]): string[] =>
+  services
+    .filter(service => service.metadata.namespace === metadata.namespace)
+    .filter(({ spec }) => matchesLabels(selectorOfMap(spec.selector), metadata.labels))
+    .map(service => service.metadata.name ?? '')

@@ -3,6 +3,8 @@
 import { type FloodResults, formatFloodResults, warningLine } from '../../../faults/index.js'
 import { formatDuration, toPrintable, toPrintableLine, wrapText } from '../../../runtime/std/index.js'
 import { acceptedLines, type Judgement, unwrappedFieldLines, type Verdict } from '../../findings/index.js'
+import type { Withheld } from '../gaps/index.js'
+import type { Losses } from '../losses/index.js'
 import { formatProbeReport, type ProbeReport, plainClock, type RunClock } from '../probe/index.js'
 import type { ExperimentDiagnosis } from './diagnosis-recorder.js'
 import type { ProbeWithBounds } from './experiment.js'
@@ -42,6 +44,10 @@ export interface ExperimentReport {
   readonly workload?: WorkloadReport
   /** This is present if the experiment sets `diagnose`, and the run reached its end. */
   readonly diagnosis?: ExperimentDiagnosis
+  /** This is present if the experiment sets `losses`, and the run reached its end. */
+  readonly losses?: Losses
+  /** This is present if gaps of the experiment's export have mattered in the run. */
+  readonly withheld?: readonly Withheld[]
   /** The data for the HTML page, which `-o json` omits. */
   readonly timeline?: Timeline
   /** This is present if the experiment has `recordsHistory`, and the run reached its first step. */
@@ -67,7 +73,7 @@ export interface FloodReport extends FloodResults {
 }
 
 export interface ExperimentCheck {
-  readonly group: 'step' | 'always' | 'eventually' | 'probe' | 'workload' | 'diagnosis'
+  readonly group: 'step' | 'always' | 'eventually' | 'probe' | 'workload' | 'diagnosis' | 'losses'
   readonly name: string
   readonly line: number
   readonly result: 'passed' | 'failed' | 'skipped'
@@ -148,7 +154,8 @@ const headings = {
   eventually: 'In the end',
   probe: 'Probes',
   workload: 'Workload',
-  diagnosis: 'Diagnosis'
+  diagnosis: 'Diagnosis',
+  losses: 'Losses'
 } as const
 const markWidth = 9
 const shownTookMsMin = 200

@@ -6,6 +6,8 @@
 import type { FaultRecord } from '../../../faults/index.js'
 import { timingWarnings } from '../../../kubernetes/health/index.js'
 import { formatDuration } from '../../../runtime/std/index.js'
+import { objectName } from '../diagnosis/index.js'
+import { describeWithheld, isWithheld } from '../gaps/index.js'
 import { couldBeWorse, type ProbeReport, plainClock, type RunClock, skipsOf, toClusterMs } from '../probe/index.js'
 import { ExperimentApiClient } from './api-client.js'
 import { type ExperimentHost, ExperimentRunError, runConcurrently, sleep, type Task } from './cluster-interface.js'
@@ -25,7 +27,9 @@ import {
   withinMsDefault,
   withNestedSteps
 } from './experiment.js'
+import { GapCheck } from './gap-check.js'
 import { HealthCheck } from './health-check.js'
+import { LossRecorder } from './loss-recorder.js'
 import { Measurer } from './measurer.js'
 import { MissTracker } from './miss-tracker.js'
 import { withErrorAsResult } from './omitted-steps.js'
@@ -64,6 +68,7 @@ const catchUpTimeoutMs = 30_000
 const statusLagMs = 2_000
 const recoveryCheck: ExperimentElement = { path: '', name: 'the workloads that were healthy are healthy again' }
 const diagnosisCheck: ExperimentElement = { path: 'diagnose', name: 'the manifests avoid every outage that they can' }
+const lossesCheck: ExperimentElement = { path: 'losses', name: 'every workload keeps a Ready pod, and gets all back' }
 
 const simulatorCommandMessage =
   'no outside program can reach the simulator: remove --sim, or use the steps apply, patch, delete and drain'
@@ -98,6 +103,8 @@ export class ExperimentRun {
   readonly #recorder: DiagnosisRecorder | undefined
   readonly #measurer: Measurer
   readonly #misses: MissTracker
+  readonly #gaps: GapCheck
+  readonly #losses: LossRecorder | undefined
   readonly #series: SeriesRecorder
   readonly #task: Task<void>
   #activity = 'preparing'
@@ -135,7 +142,13 @@ export class ExperimentRun {
     this.#misses = new MissTracker(host, client, experiment)
     this.#series = new SeriesRecorder(this.#context, experiment.series)
     this.#experiment = experiment
+    this.#gaps = new GapCheck(experiment, this.#context.executor)
+    this.#losses = experiment.reportsLosses === true ? new LossRecorder(host, this.#context.executor) : undefined
     this.#health = new HealthCheck(host, client)
+    this.#health.findUnknown = () => {
+      const withheld = this.#gaps.findWithheld()
+      return workload => isWithheld(objectName(workload), withheld)
+    }
     const { steps, always, eventually, lineOf } = experiment
     const skipped = (
       group: ExperimentCheck['group'],
@@ -150,6 +163,7 @@ export class ExperimentRun {
       ...skipped('always', always),
       ...skipped('eventually', [...eventually, recoveryCheck]),
       ...skipped('diagnosis', experiment.diagnose ? [diagnosisCheck] : []),
+      ...skipped('losses', this.#losses ? [lossesCheck] : []),
       ...skipped('workload', experiment.workload ? [experiment.workload] : [])
     ])
     this.#task = this.#run(seed)
@@ -233,6 +247,8 @@ export class ExperimentRun {
     ]
     const { workload, timeline } = this.#checkWorkload()
     doubts.push(...this.#withholdUndecided(), ...this.#describeUnfiredRules())
+    const withheld = this.#startedMs === undefined ? [] : this.#gaps.withheld
+    notes.push(...withheld.map(each => describeWithheld(each)).filter(text => !doubts.includes(text)))
     const checks = [...this.checks, ...bounds]
     warnings.push(...(workload?.warnings.map(warning => `workload: ${warning}`) ?? []))
     if (workload?.result === 'unknown') doubts.push(formatProblemAt(this.#experiment, 'workload', workload.summary))
@@ -259,6 +275,8 @@ export class ExperimentRun {
       ...(this.#experiment.series.length > 0 && { series: this.#series.results, marks: this.#marks() }),
       ...(workload && { workload }),
       ...(this.#recorder?.diagnosis && { diagnosis: this.#recorder.diagnosis }),
+      ...(this.#losses?.losses && { losses: this.#losses.losses }),
+      ...(withheld.length > 0 && { withheld }),
       ...(timeline && this.#experiment.recordsTimeline === true && { timeline }),
       ...(this.#history && { history: this.#history }),
       ...(crashes.length > 0 && { hasCrashed: true }),
@@ -279,6 +297,7 @@ export class ExperimentRun {
       objects,
       spelling,
       misses: this.#misses,
+      gaps: this.#gaps,
       unknownMeasures,
       hasSkippedTime,
       startedMs: this.#startedMs
@@ -328,8 +347,13 @@ export class ExperimentRun {
       const doubted = report && { ...report, doubts: [...report.doubts, ...misses.map(couldBeWorse)] }
       const reasons = doubted === undefined ? [] : doubtsAboutBounds(probe, doubted, isSimulated)
       const checks = checkProbeBounds(probe, this.#experiment.lineOf(probe.path), report)
+      const gaps =
+        report === undefined || checks.length === 0 ? [] : this.#gaps.findDoubts({ of: 'calls', call: probe.call })
+      doubts.push(...gaps)
       for (const [position, check] of checks.entries())
-        bounds.push((reasons[position] ?? []).length > 0 ? { ...check, result: 'skipped', detail: '' } : check)
+        bounds.push(
+          (reasons[position] ?? []).length + gaps.length > 0 ? { ...check, result: 'skipped', detail: '' } : check
+        )
       for (const reason of reasons.flat())
         doubts.push(misses.includes(reason) ? reason : formatProblemAt(this.#experiment, probe.path, reason))
     }
@@ -385,7 +409,7 @@ export class ExperimentRun {
     if (this.#experiment.sharedClusterNote !== undefined)
       this.#claimed = yield* claimObjects(this.#experiment, this.#context.objects)
     yield* prepare(this.#experiment, this.#context, this.#installWarnings)
-    yield* this.#health.recordHealthy()
+    if (this.#losses === undefined) yield* this.#health.recordHealthy()
     const isFinished = (): boolean => this.#isFinished
     const assertions: Task<boolean>[] = []
     for (const assertion of this.#experiment.always)
@@ -395,8 +419,10 @@ export class ExperimentRun {
     const recording = this.#recorder && (yield* this.#recorder.follow(() => this.elapsedMs, isFinished))
     if (recording !== undefined) assertions.push(requireSuccess(this.#withCatchUpTimeout(recording)))
     const followers = yield* this.#measurer.start(isFinished)
-    if (flattenSteps(this.#experiment.steps).some(({ verb }) => verb === 'awaitWatchers'))
-      yield* executor.watchers.survey()
+    const verbs = flattenSteps(this.#experiment.steps).map(({ verb }) => verb)
+    if (verbs.includes('awaitWatchers')) yield* executor.watchers.survey()
+    if (verbs.includes('awaitSettling') || this.#losses !== undefined || this.#gaps.hasGaps)
+      followers.push(yield* executor.tracker.start(isFinished))
     this.#startedMs = host.nowMs()
     const isSkippingTime = (): boolean => executor.clockSteps.isSkipping
     const runState = { startedMs: this.#startedMs, disruptions: executor.disruptions, isFinished, isSkippingTime }
@@ -412,6 +438,7 @@ export class ExperimentRun {
     ])
     yield* this.#misses.addLater(executor.injections, this.#faults ?? [])
     if (this.#recorder !== undefined) yield* this.#recordCheck(diagnosisCheck, this.#recorder.check(this.#startedMs))
+    if (this.#losses !== undefined) yield* this.#recordCheck(lossesCheck, this.#losses.check(this.#gaps.withheld))
   }
 
   *#runStepsAndFinalChecks(): Task<boolean> {
@@ -419,6 +446,7 @@ export class ExperimentRun {
     const isComplete = yield* this.#runSequentially(this.#experiment.steps)
     this.#stepsEndedMs = this.elapsedMs
     yield* this.#recorder?.recordEnd(this.elapsedMs, this.checks.some(isFailedRecovery)) ?? []
+    yield* this.#losses?.recordEnd(this.#startedMs ?? 0) ?? []
     this.#activity = 'healing'
     this.#faults = yield* executor.heal()
     this.#activity = 'healed; waiting for the final conditions'

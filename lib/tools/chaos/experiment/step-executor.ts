@@ -21,8 +21,9 @@ import {
   startDeadline,
   type Task
 } from './cluster-interface.js'
+import { ClusterTracker } from './cluster-tracker.js'
 import type { ConditionObserver } from './condition-observer.js'
-import { Drain } from './drain-step.js'
+import { Drain, type DrainGuard } from './drain-step.js'
 import type { ConditionResult } from './expected-condition.js'
 import type { ActionStep, TargetCommand } from './experiment.js'
 import { toConditionResult, writeObjects } from './object-writes.js'
@@ -104,6 +105,9 @@ export class StepExecutor {
   readonly disruptions: Disruption[] = []
   readonly clockSteps: ClockSteps
   readonly watchers: WatcherSteps
+  /** It follows the cluster only if the run starts it. */
+  readonly tracker: ClusterTracker
+  guardDrain: ((node: string) => DrainGuard) | undefined
   /** When the latest step that can change the cluster ended. */
   lastActionMs = Number.NEGATIVE_INFINITY
   /** Says how a fault ended before the experiment meant it to, if one did. This is set by `heal`. */
@@ -131,6 +135,7 @@ export class StepExecutor {
     this.#random = seededRandom(seed)
     this.clockSteps = new ClockSteps(host)
     this.watchers = new WatcherSteps(host, client)
+    this.tracker = new ClusterTracker(host, client)
     this.#probers = probers
     this.#workload = workload
     this.#host = host
@@ -214,6 +219,7 @@ export class StepExecutor {
     disruption.isFinished = true
     if (step.verb.startsWith('await') || ['sleep', 'wait', 'expect', 'why'].includes(step.verb)) return result
     this.lastActionMs = this.#host.nowMs()
+    this.tracker.noteAction()
     if (step.verb !== 'fault' && step.verb !== 'clock')
       this.#changes.push({
         step,
@@ -239,6 +245,8 @@ export class StepExecutor {
         return yield* this.#awaitFailedCalls(step.count, step.withinMs)
       case 'awaitWatchers':
         return yield* this.watchers.awaitDelivery(step)
+      case 'awaitSettling':
+        return yield* this.tracker.awaitSettling(step.withinMs)
       case 'awaitFailover':
         return yield* this.#awaitFailover(step.withinMs)
       case 'sleep':
@@ -294,7 +302,8 @@ export class StepExecutor {
     const description = describeInjection(fault, descriptions)
     const injection = { step: { ...step, fault, name }, description, atMs, response, isFailoverMissing: false }
     this.disruptions.push(injection)
-    const { done } = yield* awaitResult(response, `${step.path}.fault`)
+    const { done, id } = yield* awaitResult(response, `${step.path}.fault`)
+    this.tracker.noteFault(id, atMs)
     // A command that only echoes a name finds no primary, so its answer cannot change.
     const command = step.targetCommands.find(
       one => one.index === 0 && one.selection === undefined && !/^echo [\w.-]+$/.test(one.command)
@@ -377,7 +386,8 @@ export class StepExecutor {
     if (before.value.items.some(({ spec }) => spec?.unschedulable !== true)) this.#cordoned.add(node)
     const cordoned = yield* this.#client.cordon(node, true)
     if (!cordoned.ok) return toConditionResult(cordoned)
-    return yield* new Drain(this.#host, this.#client, step).run(isOver)
+    this.tracker.noteAction()
+    return yield* new Drain(this.#host, this.#client, step, this.guardDrain?.(node)).run(isOver)
   }
 
   *#uncordon(node: string): Task<ConditionResult> {

@@ -170,6 +170,8 @@ export class StepReader {
       case 'wait':
         if (isMap(fields.raw(verb)) && fields.map(verb).names.some(name => awaitedSections.has(name)))
           return readTrafficWait(fields.map(verb), this.#sections, within())
+        if (isMap(fields.raw(verb)) && fields.map(verb).names.includes('settled'))
+          return readSettlingWait(fields.map(verb), readDuration(fields, 'within'))
         if (isMap(fields.raw(verb)) && fields.map(verb).has('watchers'))
           return readWatchersWait(fields.map(verb), within())
         if (isMap(fields.raw(verb))) return { verb, condition: readConditionAt(fields, verb), withinMs: within() }
@@ -293,6 +295,12 @@ function readTrafficWait(fields: ConfigReader, sections: readonly string[], with
   if (name === 'failover') return { verb: 'awaitFailover', withinMs }
   const verb = name === 'writes' ? 'awaitWrites' : name === 'calls' ? 'awaitCalls' : 'awaitFailedCalls'
   return { verb, count: fields.whole(name, 1, { min: 1 }), withinMs }
+}
+
+function readSettlingWait(fields: ConfigReader, withinMs: number | undefined): StepAction {
+  if (fields.raw('settled') !== true) fields.fault('settled', 'must be true')
+  fields.endWithChoices()
+  return { verb: 'awaitSettling', withinMs }
 }
 
 function readWatchersWait(fields: ConfigReader, withinMs: number): StepAction {
@@ -429,6 +437,8 @@ function formatAction(action: StepAction): string {
       return `wait until every watcher has ${formatObjectSelection(action.object)}`
     case 'count':
       return `count ${formatCounted(action.counted)}`
+    case 'awaitSettling':
+      return 'wait until the cluster has settled'
     case 'awaitFailover':
       return 'wait for a failover'
     case 'sleep':

@@ -4,6 +4,7 @@ import type { Resource } from '../../../kubernetes/client/index.js'
 import { names } from '../../../kubernetes/names/index.js'
 import { matchesLabels, parseLabelSelector } from '../../../kubernetes/object/index.js'
 import type { TracedObject } from '../../../runtime/trace/index.js'
+import { type ExperimentApiClient, selectAll } from './api-client.js'
 import type { ExperimentHost, Task } from './cluster-interface.js'
 import type { ObjectSelection } from './expected-condition.js'
 
@@ -29,4 +30,17 @@ export function* readStoredObjects(host: ExperimentHost, kind: StoredKind): Task
   const pending = host.storedObjects(storagePrefixOf(kind))
   while (!pending.done) yield
   return pending.value ?? []
+}
+
+/** The store can be read while the API is down, but an external etcd only through the API. */
+export function* readObjects<T>(
+  host: ExperimentHost,
+  client: ExperimentApiClient,
+  kind: StoredKind
+): Task<readonly T[] | undefined> {
+  const stored = host.storedObjects(storagePrefixOf(kind))
+  while (!stored.done) yield
+  if (stored.value !== undefined) return stored.value as readonly T[]
+  const list = yield* client.list(selectAll(kind.plural))
+  return list.ok ? (list.value.items as readonly T[]) : undefined
 }

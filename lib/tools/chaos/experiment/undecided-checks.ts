@@ -10,6 +10,7 @@ import {
   type ExperimentElement,
   formatProblemAt
 } from './experiment.js'
+import type { GapCheck } from './gap-check.js'
 import type { MissTracker } from './miss-tracker.js'
 import type { Observed } from './missed-checks.js'
 import type { ExperimentCheck } from './report.js'
@@ -20,6 +21,7 @@ export interface Evidence {
   readonly objects: ExperimentApiClient
   readonly spelling: SpellingCheck
   readonly misses: MissTracker
+  readonly gaps: GapCheck
   /** Why the measure of a step is not known. */
   readonly unknownMeasures: ReadonlyMap<ExperimentElement, string>
   readonly hasSkippedTime: boolean
@@ -39,7 +41,7 @@ function isOfOutages(element: ExperimentElement | ActionStep | DataWorkload): bo
 
 /** Returns the reasons why a check has no verdict. */
 export function doubtsAboutCheck(element: ExperimentElement, check: ExperimentCheck, evidence: Evidence): string[] {
-  const { experiment, spelling, misses, unknownMeasures, startedMs } = evidence
+  const { experiment, spelling, misses, gaps, unknownMeasures, startedMs } = evidence
   if (check.result === 'skipped') return []
   const hasPassed = check.result === 'passed'
   const mistake = spelling.findMistake(element)
@@ -52,21 +54,25 @@ export function doubtsAboutCheck(element: ExperimentElement, check: ExperimentCh
   const observed = observedBy(element, check, evidence)
   // What a weaker fault has lost or broken is still lost or broken, but a condition may await the fault's effect.
   const isDamage = !hasPassed && check.group !== 'step' && !('condition' in element)
-  if (observed === undefined || isDamage) return doubts
+  // The losses leave out what is withheld, so those that remain are certain.
+  if (observed === undefined || (check.group === 'losses' && !hasPassed)) return doubts
   const endedMs = check.group === 'step' || !hasPassed ? startedMs + check.atMs + check.tookMs : undefined
-  return [...doubts, ...misses.findDoubts(observed, endedMs)]
+  return [...doubts, ...(isDamage ? [] : misses.findDoubts(observed, endedMs)), ...gaps.findDoubts(observed, endedMs)]
 }
 
 /** Returns the doubts about the `ready` conditions and the series, which are no checks. */
-export function doubtsAboutOthers({ experiment, objects, spelling, misses }: Evidence): string[] {
+export function doubtsAboutOthers({ experiment, objects, spelling, misses, gaps }: Evidence): string[] {
   const ofReady = experiment.ready.flatMap(element => {
     const mistake = spelling.findMistake(element)
     return mistake === undefined ? [] : formatProblemAt(experiment, element.path, describeMistake(element, mistake))
   })
-  const ofSeries = experiment.series.flatMap(series =>
-    misses.findDoubts('condition' in series ? observedByCondition(series.condition, objects) : { of: 'anything' })
-  )
-  return [...ofReady, ...ofSeries]
+  const ofSeries = experiment.series.flatMap(series => {
+    const observed: Observed =
+      'condition' in series ? observedByCondition(series.condition, objects) : { of: 'anything' }
+    return [...misses.findDoubts(observed), ...gaps.findDoubts(observed)]
+  })
+  const ofLosses = experiment.reportsLosses === true ? gaps.findDoubts({ of: 'anything' }) : []
+  return [...ofReady, ...ofSeries, ...ofLosses]
 }
 
 const observedByCondition = (
@@ -93,6 +99,7 @@ function observedByStep(step: ActionStep, objects: ExperimentApiClient): Observe
   if (['fault', 'sleep', 'clock'].includes(step.verb) || step.isOmitted === true) return undefined
   if (['apply', 'patch', 'delete', 'uncordon', 'addNodes', 'removeNode', 'store'].includes(step.verb))
     return { of: 'calls', call: 'api/write' }
+  if (step.verb === 'awaitSettling' && step.measure === undefined) return undefined
   if (step.verb === 'run') return { of: 'command' }
   if (step.verb !== 'count') return { of: 'anything' }
   const { counted } = step

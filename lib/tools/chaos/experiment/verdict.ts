@@ -15,7 +15,7 @@ export interface RunOutcome {
 const nothingCheckedMessage =
   'nothing was checked: add `expect`, `always`, `eventually`, a probe with a bound, or a Deployment'
 
-const uncheckedVerbs = ['fault', 'sleep', 'clock', 'count']
+const uncheckedVerbs = ['fault', 'sleep', 'awaitSettling', 'clock', 'count']
 const writingVerbs = ['apply', 'patch', 'delete', 'uncordon', 'removeNode']
 
 /** A write checks that the API serves it, but one that precedes the faults only sets them up. */

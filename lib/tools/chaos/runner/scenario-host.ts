@@ -1,5 +1,6 @@
 // What the standard scenarios need from the place where they run: clusters on threads, or the simulator.
 
+import type { ClusterExport } from '../../exports/index.js'
 import type { Manifest } from '../../manifests/index.js'
 import { type Experiment, type JudgedReport, type JudgeOptions, readExperiment } from '../experiment/index.js'
 import { clusterFields, type Setup, type SurveyResult } from '../scenarios/index.js'
@@ -11,6 +12,8 @@ export interface ScenarioTask extends JudgeOptions {
   readonly text: string
   readonly seed: number
   readonly manifests: readonly Manifest[]
+  /** The export that its text refers to. */
+  readonly export?: ClusterExport
   /**
    * Where a run that does not pass leaves its debug files. A trial of patches has none, and its cluster is never kept.
    */
@@ -40,8 +43,8 @@ export interface ScenarioHost {
   stop(): Promise<void>
 }
 
-export const experimentOf = ({ file, text, manifests }: ScenarioTask): Experiment =>
-  readExperiment(file, text, () => manifests)
+export const experimentOf = ({ file, text, manifests, export: cluster }: ScenarioTask): Experiment =>
+  readExperiment(file, text, () => manifests, undefined, undefined, cluster && (() => cluster))
 
 /** Returns an experiment that only describes the cluster. */
 export const emptyExperimentOf = ({ plan, settings }: Setup): Experiment =>

@@ -236,12 +236,17 @@ export function formatScenarioFile(run: ScenarioRun, whole: Application, setup: 
     ...(probes.length > 0 && { probes: probes.map(adapt) }),
     steps: [settings.workload === undefined ? { wait: '1s' } : { wait: { writes: 10 } }, ...steps, { wait: '3s' }]
   }
+  const workload = settings.workload === undefined ? '' : formatYaml({ workload: settings.workload })
+  return formatExperimentFields(fields) + workload
+}
+
+export function formatExperimentFields(fields: object): string {
   const lines = Object.entries(fields).flatMap(([key, value]) =>
     Array.isArray(value)
       ? [`${key}:`, ...value.map(item => `  - ${formatInline(item)}`)]
       : `${key}: ${formatInline(value)}`
   )
-  return `${lines.join('\n')}\n${settings.workload === undefined ? '' : formatYaml({ workload: settings.workload })}`
+  return `${lines.join('\n')}\n`
 }
 
 /** Writes a value on one line and keeps the order of its keys, as people write steps. */

@@ -137,7 +137,7 @@ export const scenariosHtml = (title: string, report: ScenariosReport): string =>
     runs: report.scenarios.map(scenario => scenario.report)
   })
 
-const junitResults = { passed: 'passed', failed: 'failure', error: 'error' } as const
+export const junitResults = { passed: 'passed', failed: 'failure', error: 'error' } as const
 
 function scenarioCase(title: string, scenario: ScenarioResult): TestCase {
   const { name, report } = scenario

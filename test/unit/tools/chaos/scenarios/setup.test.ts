@@ -183,8 +183,7 @@ t.test("a cluster's own Services, their endpoints and its mirror pods are left o
     { ...service('kubernetes'), metadata: { name: 'kubernetes', namespace: 'shop' } },
     service('kube-dns')
   ]
-  const installed = settings =>
-    setupOf(objects, settings).manifests.map(({ object }) => objects.indexOf(object))
+  const installed = settings => setupOf(objects, settings).manifests.map(({ object }) => objects.indexOf(object))
   t.strictSame(installed({}), [7, 8])
   t.strictSame(installed({ hasPlaceholders: false }), [7, 8])
   t.strictSame(installed({ runtime: 'runc', host: 'threads' }), [4, 5, 6, 7, 8], 'a real DNS server may take over')

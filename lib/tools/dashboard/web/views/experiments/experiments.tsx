@@ -214,7 +214,8 @@ const groupPrefixes = {
   eventually: 'eventually: ',
   probe: '',
   workload: '',
-  diagnosis: ''
+  diagnosis: '',
+  losses: ''
 } as const
 
 function CheckLine({
