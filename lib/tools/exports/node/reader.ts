@@ -47,26 +47,38 @@ export function readExport(sources: readonly string[]): ClusterExport {
 /** Whether the sources have a Node, and so are neither manifests nor an experiment. It throws for a damaged export. */
 export function isExport(sources: readonly string[]): boolean {
   if (!sources.every(isPlain)) return false
-  let files: ExportFile[]
-  try {
-    files = readFiles(sources)
-  } catch (error) {
-    if (/the limit for an export/.test((error as Error).message)) throw error
-    return false // The reader of manifests reports the same problem, if it concerns a file that it needs.
-  }
-  const candidates = files.filter(({ text }) => mentionsNode.test(text))
+  const candidates = sources
+    .flatMap(firstPathsIn)
+    .map(tryRead)
+    .filter(text => mentionsNode.test(text))
   if (candidates.length === 0) return false
   let parsed: ParsedExport
   try {
-    parsed = parseFiles(files)
+    parsed = parseFiles(readFiles(sources))
   } catch (error) {
     // Only what kubectl has printed is a damaged export. The readers of other files explain their mistakes better.
-    if (candidates.some(({ text }) => hasList.test(text))) throw error
+    if (candidates.some(text => hasList.test(text))) throw error
     return false
   }
   const hasNode = parsed.manifests.some(({ object }) => object.apiVersion === 'v1' && object.kind === 'Node')
   if (hasNode) remember(sources, () => toClusterExport(parsed, loadSchemas))
   return hasNode
+}
+
+/** Subfolders count only if the folder has no files, as for manifests. A dump has its Nodes at the top. */
+function firstPathsIn(source: string): string[] {
+  const paths = pathsIn([source], 0)
+  return paths.length > 0 ? paths : pathsIn([source], folderDepthMax)
+}
+
+/** The reader of manifests reports a file that is not text, or that cannot be read. */
+function tryRead(path: string): string {
+  try {
+    return readText(path, limit)
+  } catch (error) {
+    if ((error as Error).message.includes(`the limit for ${limit.subject}`)) throw error
+    return ''
+  }
 }
 
 /** A large export takes many seconds to read, and one command asks for it several times. */

@@ -24,6 +24,7 @@ t.test('every format that kubectl prints gives the same cluster', async t => {
     'windows.json': Buffer.from(`\ufeff${indented(listOf(objects)).replaceAll('\n', '\r\n')}`, 'utf16le'),
     'dump.txt': nodes + sets + pods + log,
     dump: { 'nodes.json': nodes, shop: { 'a-sets.json': sets, 'pods.json': pods, 'web-a': { 'logs.txt': '{' } } },
+    app: { 'web.json': indented(web), fixtures: { 'nodes.json': nodes } },
     'manifests.yaml': formatYaml({ ...web, metadata: { name: 'web', annotations: { note: 'kind: Node' } } })
   })
   const expected = JSON.parse(JSON.stringify(exportOf(objects)))
@@ -32,6 +33,7 @@ t.test('every format that kubectl prints gives the same cluster', async t => {
     t.strictSame(JSON.parse(JSON.stringify(readExport([`${folder}/${name}`]))), expected, name)
   }
   t.notOk(isExport([`${folder}/manifests.yaml`]))
+  t.notOk(isExport([`${folder}/app`]), 'a subfolder does not make manifests an export')
 })
 
 t.test('an empty list shows that the cluster has no object of its kind', async t => {
