@@ -6,11 +6,19 @@ import { type ControllerMetadata, controllers } from '../../lib/kubernetes/contr
 import { pathPattern } from '../paths.js'
 
 const metadata = controllers.map(
-  ({ name, serviceAccount, actsAsManager, extraRules, queueName }): Record<keyof ControllerMetadata, unknown> => ({
+  ({
     name,
     serviceAccount,
     actsAsManager,
     extraRules,
+    isDisabledByDefault,
+    queueName
+  }): Record<keyof ControllerMetadata, unknown> => ({
+    name,
+    serviceAccount,
+    actsAsManager,
+    extraRules,
+    isDisabledByDefault,
     queueName
   })
 )

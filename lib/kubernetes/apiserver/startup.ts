@@ -48,6 +48,8 @@ export interface ApiServerStartupOptions extends Pick<ServerOptions, 'settings'>
   readonly hasNodes?: boolean
   /** The runtime handlers for which a RuntimeClass of the same name is created at startup. */
   readonly runtimeClasses?: readonly string[]
+  /** The entries of `--controllers`. One that is disabled by default gets its role at startup. */
+  readonly controllers?: readonly string[]
   readonly storageClasses?: StorageClassOptions
 }
 
@@ -111,6 +113,7 @@ export function* runApiServerStartup(
     hasNodes,
     advertised,
     runtimeClasses,
+    controllers: options.controllers,
     storageClasses: options.storageClasses,
     member: network?.member,
     endpoint: endpoint ?? { address: '127.0.0.1', port: 6443 }

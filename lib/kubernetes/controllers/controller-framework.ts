@@ -62,6 +62,8 @@ export interface ControllerMetadata {
   readonly actsAsManager?: true
   /** What it needs beyond upstream's role, such as its own watches: upstream's controllers share the manager's. */
   readonly extraRules?: readonly GatedRule[]
+  /** `--controllers` selects it only by its name, and not with `*`. Only then does the cluster have its role. */
+  readonly isDisabledByDefault?: true
   /** The name of upstream's main queue in metrics. The default is `name` without `-controller`. */
   readonly queueName?: string
 }
@@ -69,8 +71,6 @@ export interface ControllerMetadata {
 export interface ControllerDefinition extends ControllerMetadata {
   /** The controller runs only if this feature gate is enabled. */
   readonly gate?: Feature
-  /** `--controllers` selects it only by its name, and not with `*`. */
-  readonly isDisabledByDefault?: true
   /** The controller is started when an object that matches one of these triggers appears. */
   readonly startTriggers: readonly StartTrigger[]
   /** The names of other controllers that this one will need. They are started at the same time. */

@@ -297,5 +297,6 @@ export {
 
 /** The provisioner of the StorageClass `faulty`. */
 export const faultyProvisioner = 'kabuki.dev/faulty'
+export { normalizeControllerName } from './controller-names.js'
 export { overloadSubject } from './overload-subject.js'
 export * from './simulated-pod-annotations.js'

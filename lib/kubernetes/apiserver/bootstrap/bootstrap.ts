@@ -8,6 +8,7 @@ import { type ServiceCIDR, serviceCIDRKind, systemPriorityClasses } from '../../
 import { defaultServiceCidrName, serviceRangeFinalizer, serviceRangeReady } from '../../names/index.js'
 import { formatTime } from '../../object/index.js'
 import { addressAt, parseCidr } from '../admission/services/cidr.js'
+import { optionalPolicy } from '../authorization/rbac/default-policy.js'
 import type { NameServer } from '../context/actor-protocol.js'
 import type { LoopbackClient } from '../context/loopback.js'
 import { cachedEntry } from '../storage/cache-lookup.js'
@@ -49,6 +50,8 @@ export interface BootstrapEnvironment {
   readonly storageClasses?: StorageClassOptions | undefined
   /** A RuntimeClass of the same name is created for each of these handlers. */
   readonly runtimeClasses?: readonly string[] | undefined
+  /** The entries of `--controllers`. */
+  readonly controllers?: readonly string[] | undefined
 }
 
 export function* bootstrap(
@@ -74,6 +77,8 @@ export function* bootstrap(
     const object = { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: handler }, handler }
     yield* writeWithRetry(send, 'POST', '/apis/node.k8s.io/v1/runtimeclasses', object)
   }
+  for (const object of optionalPolicy(context.gates, environment.controllers ?? []))
+    yield* writeWithRetry(send, 'POST', `/apis/${object.apiVersion}/${object.kind.toLowerCase()}s`, object)
   yield* writeWithRetry(send, 'POST', serviceCidrsPath, defaultServiceCidr(serviceCidrs, nowMs, isPlain))
   const range = cachedEntry(context, serviceCIDRKind, defaultServiceCidrName)?.object() as ServiceCIDR | undefined
   if (range?.status?.conditions === undefined) yield* markRangeReady(context, send, nowMs)

@@ -26,9 +26,8 @@ import {
 export const cloudDiskController: ControllerDefinition = {
   name: 'cloud-disk-controller',
   isDisabledByDefault: true,
-  serviceAccount: 'cloud-node-controller',
   extraRules: [
-    rule('list watch', 'core', 'persistentvolumeclaims'),
+    rule('list watch', 'core', 'nodes persistentvolumeclaims'),
     rule('list watch create', 'core', 'persistentvolumes'),
     rule('list watch', 'storage.k8s.io', 'storageclasses volumeattachments'),
     rule('list watch create', 'storage.k8s.io', 'csidrivers'),

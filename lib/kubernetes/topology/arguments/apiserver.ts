@@ -38,6 +38,7 @@ export function apiserverArgs(config: ClusterConfig, environment: ClusterEnviron
     }),
     ranges: { serviceCidrs: serviceRanges(environment, config.serviceCidr), nodePortFirst: 30000, nodePortLast: 32767 },
     hasNodes: hasNodes(config, environment),
+    controllers: config.controllers,
     storageClasses: { hasFaulty: config.runtime === 'runc', defaultName: config.defaultStorageClass },
     ...(config.runtime === 'runc' && { runtimeClasses: ['runc', 'stand-in'] }),
     ...(environment.rootCaPem !== undefined && { rootCaPem: environment.rootCaPem }),

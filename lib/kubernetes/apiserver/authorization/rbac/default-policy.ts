@@ -13,6 +13,7 @@ import {
   rbacGroup,
   type Subject
 } from '../../../kinds/index.js'
+import { normalizeControllerName } from '../../../names/index.js'
 import type { ApiObject } from '../../../object/index.js'
 import { controllerRoleRules, enabledRules, type RulesByRole } from '../../../roles/index.js'
 import { aggregatedRoleRules, clusterRoleRules, namespacedRoleRules } from './default-roles.js'
@@ -77,10 +78,23 @@ const aggregationLabel = (name: string): string => `rbac.authorization.k8s.io/ag
 
 /** Returns the rules that the controllers add to each service account. Several controllers can share one. */
 function extraRulesByAccount(): RulesByRole {
-  const controllers = Map.groupBy(controllerMetadata, ({ name, serviceAccount = name }) => serviceAccount)
+  const enabled = controllerMetadata.filter(({ isDisabledByDefault }) => isDisabledByDefault !== true)
+  const controllers = Map.groupBy(enabled, ({ name, serviceAccount = name }) => serviceAccount)
   return Object.fromEntries(
     controllers.entries().map(([name, users]) => [name, users.flatMap(({ extraRules = [] }) => extraRules)])
   )
+}
+
+/** Returns the role and the binding of each of these controllers that is disabled by default. */
+export function optionalPolicy(gates: Gates, requested: readonly string[]): (ClusterRole | Binding)[] {
+  const names = requested.map(entry => (entry.startsWith('-') ? entry : normalizeControllerName(entry)))
+  const optional = controllerMetadata.filter(
+    ({ name, isDisabledByDefault }) => isDisabledByDefault && names.includes(normalizeControllerName(name))
+  )
+  return optional.flatMap(({ name, serviceAccount = name, extraRules = [] }) => [
+    { ...baseObjectOf('ClusterRole', kabukiPrefix + name), rules: enabledRules(gates, extraRules) },
+    binding('ClusterRole', kabukiPrefix + name, [account(serviceAccount)])
+  ])
 }
 
 /** Whether a role or binding belongs to a controller. */

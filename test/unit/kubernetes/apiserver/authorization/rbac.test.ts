@@ -3,9 +3,13 @@
 import { type ClientHttp2Session, connect } from 'node:http2'
 import { json } from 'node:stream/consumers'
 import t from 'tap'
-import { defaultPolicy } from '../../../../../lib/kubernetes/apiserver/authorization/rbac/default-policy.js'
+import {
+  defaultPolicy,
+  optionalPolicy
+} from '../../../../../lib/kubernetes/apiserver/authorization/rbac/default-policy.js'
 import { controllers } from '../../../../../lib/kubernetes/controllers/index.js'
 import { aggregatedRules } from '../../../../../lib/kubernetes/controllers/rbac/cluster-role-aggregation.js'
+import { defaultGates } from '../../../../../lib/kubernetes/feature-gates/index.js'
 import { txnOpsMaxDefault } from '../../../../../lib/store/mvcc/index.js'
 import { afterFile } from '../../../../support/after-file.js'
 import { TestCluster } from '../fixture-cluster.js'
@@ -453,6 +457,16 @@ t.test('a kubelet can read the Secrets that CSI drivers need for the volumes of 
     [await read('worker-1', 'key'), await read('worker-2', 'key'), await read('worker-1', 'other')],
     [404, 403, 403]
   )
+})
+
+t.test('a controller that is disabled by default has a role only where it is named', async t => {
+  const namesOf = objects => objects.map(({ kind, metadata }) => `${kind}/${metadata.name}`)
+  t.notMatch(namesOf(defaultPolicy().clusterRoles).join(), 'cloud-disk')
+  for (const requested of [['*'], ['-cloud-disk-controller']]) t.strictSame(optionalPolicy(defaultGates, requested), [])
+  t.strictSame(namesOf(optionalPolicy(defaultGates, ['*', 'cloud-disk'])), [
+    'ClusterRole/kabuki:controller:cloud-disk-controller',
+    'ClusterRoleBinding/kabuki:controller:cloud-disk-controller'
+  ])
 })
 
 t.test('every controller authenticates as a kube-system service account or as kube-controller-manager', async t => {
