@@ -61,7 +61,7 @@ const urlBanner = "const __moduleUrl = require('node:url').pathToFileURL(__filen
 
 const upFile = 'command-up.cjs'
 /** Shorter names save a fifth of a module. In the many small ones, that is not worth the time. */
-const shortenedModuleBytesMin = 100_000
+const shortenedModuleBytesMin = 10_000
 
 /**
  * No thread can start until `kabuki up` has loaded. So, like a thread's code, the command is one precompiled file

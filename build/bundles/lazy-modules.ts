@@ -4,6 +4,7 @@
 // These modules are:
 // - the I/O ports that a bundle's actors do not declare, in case an actor that joins the thread later needs them
 // - the API server and the stand-in images, in bundles that import them only to parse a flag
+// - the code that reads and restores an export
 // - the code that injects faults, measures the first write after a fault, exposes faults as objects, runs the
 //   dashboard's experiments, changes nodes, moves the clocks of programs, routes their connections, and lists the
 //   targets for Prometheus
@@ -18,6 +19,7 @@ export const lazyModules = {
   ports: 'lib/hosts/threads/io-port-adapters.ts',
   server: 'lib/kubernetes/apiserver/index.ts',
   images: 'lib/containers/images/index.ts',
+  exports: 'lib/tools/exports/node/index.ts',
   faults: 'lib/hosts/threads/faults/fault-injector-driver.ts',
   objects: 'lib/hosts/threads/kabuki-api-objects/api-group.ts',
   experiments: 'lib/hosts/threads/control/experiments.ts',
@@ -33,6 +35,7 @@ const lazyImports: readonly (readonly [RegExp, keyof typeof lazyModules])[] = [
   [/^\.\/io-port-adapters\.js$/, 'ports'],
   [/\/apiserver\/index\.js$/, 'server'],
   [/\/containers\/images\/index\.js$/, 'images'],
+  [/\/tools\/exports\/node\/index\.js$/, 'exports'],
   [/\/faults\/fault-injector-driver\.js$/, 'faults'],
   [/\/kabuki-api-objects\/api-group\.js$/, 'objects'],
   [/^\.\/experiments\.js$/, 'experiments'],

@@ -1,17 +1,18 @@
 // Reads the export that `--from` names.
 
 import type { ClusterOptions } from '../../../lib/hosts/threads/index.js'
-import { findOptionConflict } from '../../../lib/tools/exports/index.js'
-import { readExport } from '../../../lib/tools/exports/node/index.js'
 
-export const withExport = (options: ClusterOptions, sources: readonly string[]): ClusterOptions => ({
-  ...requireNoConflict(options),
-  export: readExport(sources)
-})
+const loadExports = () => import('../../../lib/tools/exports/node/index.js')
 
-export function requireNoConflict(options: ClusterOptions): ClusterOptions {
+export async function withExport(options: ClusterOptions, sources: readonly string[]): Promise<ClusterOptions> {
+  await requireNoConflict(options)
+  const { readExport } = await loadExports()
+  return { ...options, export: readExport(sources) }
+}
+
+export async function requireNoConflict(options: ClusterOptions): Promise<void> {
+  const { findOptionConflict } = await loadExports()
   // `--nodes` has a default, so it is the command's parser that rejects it.
   const conflict = findOptionConflict({ ...options, nodes: undefined })
   if (conflict !== undefined) throw new Error(`beside --from, the option ${conflict.option} ${conflict.problem}`)
-  return options
 }

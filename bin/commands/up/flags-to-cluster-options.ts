@@ -15,6 +15,7 @@ import { readTokenFile } from '../../settings/token-file.js'
 import type { CommandOptions } from '../control-client.js'
 import { type ApiOptions, readApiOptions } from './api-options.js'
 import { type EtcdOptions, readEtcdOptions } from './etcd-options.js'
+import { withExport } from './export-option.js'
 import { parseModuleImages } from './parse-image-flag.js'
 
 const standInNodesMax = nodesMax['stand-in']
@@ -89,8 +90,7 @@ export async function clusterOptionsOf(options: UpOptions): Promise<ClusterOptio
   const listedTokens = readTokenFile(options.tokenAuthFile)
   const settings = await readApiserverSettings(flagsOf(options))
   const given = { ...basicOptionsOf(options), ...readApiOptions(options), images, listedTokens, settings }
-  const provided =
-    options.from === undefined ? given : (await import('./export-option.js')).withExport(given, options.from)
+  const provided = options.from === undefined ? given : await withExport(given, options.from)
   // The version decides which scheduler settings are valid.
   const clusterOptions = { ...provided, kubernetesVersion: versionToStart(provided) }
   return { ...clusterOptions, ...(await readSchedulerOptions(options, clusterOptions)) }

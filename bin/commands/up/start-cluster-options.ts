@@ -11,6 +11,7 @@ import type { StartOptions } from '../../../lib/testing/index.js'
 import { flagOfOption } from '../../arguments.js'
 import { formatUsageError } from '../../output.js'
 import { addOptions } from './command-options.js'
+import { requireNoConflict } from './export-option.js'
 import { clusterOptionsOf, type UpOptions } from './flags-to-cluster-options.js'
 
 /** These options have no flag, because they are data or only for tests. They are passed through. */
@@ -85,7 +86,8 @@ export async function readStartOptions({
       'schedulerConfiguration and schedulerPlugins configure the scheduler, which schedulers: 0 turns off'
     )
   const combined = { ...parsed, ...passedThrough, ...pools }
-  return parsed.export === undefined ? combined : (await import('./export-option.js')).requireNoConflict(combined)
+  if (parsed.export !== undefined) await requireNoConflict(combined)
+  return combined
 }
 
 function parsePools(pools: unknown, args: readonly string[]): ClusterConfig['pools'] {

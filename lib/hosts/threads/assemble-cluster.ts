@@ -179,7 +179,7 @@ export async function assembleCluster(
   const initialMachines =
     source === undefined
       ? machines
-      : (await import('./backup/restore-export.js')).writeExport(source, {
+      : await (await import('./backup/restore-export.js')).writeExport(source, {
           dataDir,
           facts: metadata,
           config,

@@ -4,8 +4,7 @@ import type { AddressConfig } from '../../../kubernetes/network/index.js'
 import { serviceRanges } from '../../../kubernetes/network/index.js'
 import type { ClusterConfig, MachineSpec } from '../../../kubernetes/topology/index.js'
 import { createRestoredMember, headerOfNewCluster } from '../../../store/member/index.js'
-import { type ClusterExport, restoreExport } from '../../../tools/exports/index.js'
-import { loadSchemas } from '../../../tools/exports/node/index.js'
+import type { ClusterExport } from '../../../tools/exports/index.js'
 import { type ClusterFacts, resumeClusterMs, writeFacts } from '../data-dir.js'
 import { initialMembersOf } from '../read-cluster-metadata.js'
 import { writeMember } from './member-files.js'
@@ -20,7 +19,8 @@ interface NewCluster {
 }
 
 /** Returns the machines for this first start, with their containers. */
-export function writeExport(source: ClusterExport, cluster: NewCluster): readonly MachineSpec[] {
+export async function writeExport(source: ClusterExport, cluster: NewCluster): Promise<readonly MachineSpec[]> {
+  const { loadSchemas, restoreExport } = await import('../../../tools/exports/node/index.js')
   const { dataDir, facts, config, addresses } = cluster
   const { mvcc, machines } = restoreExport(source, {
     config,
