@@ -13,11 +13,8 @@ import { hasUpstream, isInstalled, UpstreamControlPlane, upstreamScheduler } fro
 type Labels = Readonly<Record<string, string>>
 
 const stagesFolder = 'sigs.k8s.io/kwok@v0.8.0/kustomize/stage'
-const stages = [
-  'node/fast/node-initialize',
-  'node/heartbeat-with-lease/node-heartbeat-with-lease',
-  'pod/fast/pod-ready'
-]
+const nodeStages = ['node/fast/node-initialize', 'node/heartbeat-with-lease/node-heartbeat-with-lease']
+const podStage = 'pod/fast/pod-ready'
 const kwokOptions = ['--manage-all-nodes', '--cidr=10.128.0.0/14']
 /**
  * Under full load, kwok's nodes miss the default grace period. Their pods are then marked as not ready, and stay so.
@@ -27,15 +24,17 @@ const inFlight = 32
 const timeoutMs = 300_000
 const pollMs = 1_000
 
-function stageFiles(): string[] {
-  const moduleCache = spawnSync('go', ['env', 'GOMODCACHE'], { encoding: 'utf8' }).stdout?.trim() ?? ''
-  return stages.map(stage => path.join(moduleCache, stagesFolder, `${stage}.yaml`))
+let moduleCache: string | undefined
+
+export function stageFileOf(stage: string): string {
+  moduleCache ??= spawnSync('go', ['env', 'GOMODCACHE'], { encoding: 'utf8' }).stdout?.trim() ?? ''
+  return path.join(moduleCache, stagesFolder, `${stage}.yaml`)
 }
 
 export const hasKwok = (): boolean =>
   ['kwok', upstreamScheduler, 'kube-controller-manager'].every(isInstalled) &&
   hasUpstream() &&
-  stageFiles().every(fs.existsSync)
+  fs.existsSync(stageFileOf(podStage))
 
 /** Runs `use` once all nodes accept pods, and stops the cluster even if `use` throws. Check `hasKwok` first. */
 export async function withKwok<R>(nodeCount: number, use: (cluster: UpstreamControlPlane) => Promise<R>): Promise<R> {
@@ -55,11 +54,15 @@ export async function withKwok<R>(nodeCount: number, use: (cluster: UpstreamCont
   }
 }
 
-export function startKwok(cluster: UpstreamControlPlane, options: readonly string[]): ChildProcess {
+export function startKwok(
+  cluster: UpstreamControlPlane,
+  options: readonly string[],
+  podStageFiles = [stageFileOf(podStage)]
+): ChildProcess {
   // This hides the user's own configuration.
   const env = { ...process.env, KWOK_WORKDIR: path.dirname(cluster.kubeconfig) }
-  const configs = stageFiles().map(file => `--config=${file}`)
-  return cluster.startClient('kwok', [...options, '--node-lease-duration-seconds=40', ...configs], env)
+  const configs = [...nodeStages.map(stageFileOf), ...podStageFiles].map(file => `--config=${file}`)
+  return cluster.startClient('kwok', [...options, '--node-lease-duration-seconds=40', ...configs], { env })
 }
 
 /** Returns once all nodes accept pods. */

@@ -4,7 +4,7 @@
 // By default it is configured for speed, with no request limits, no auditing and a single etcd member. The binaries are
 // available from conda-forge (`kubernetes-server`, `etcd`).
 
-import { type ChildProcess, type StdioOptions, spawn, spawnSync } from 'node:child_process'
+import { type ChildProcess, type IOType, type StdioOptions, spawn, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
@@ -16,6 +16,7 @@ import { processCpuMs } from './process-usage.js'
 export const upstreamScheduler = 'kube-scheduler'
 const upstreamServer = 'kube-apiserver'
 const logName = 'kube-apiserver.log'
+const etcdFolder = 'etcd'
 const portFirst = 33_000
 const portSpan = 1_000
 const readyTimeoutMs = 180_000
@@ -24,13 +25,13 @@ const pollMs = 50
 /** A limit in requests per second that is too high for any client to reach. */
 export const unlimitedRate = 5_000
 
+const withoutPort = ['--secure-port=0', '--authentication-skip-lookup']
 const clientOptions = (kubeconfig: string): string[] => [
   `--kubeconfig=${kubeconfig}`,
   '--leader-elect=false',
   `--kube-api-qps=${unlimitedRate}`,
   `--kube-api-burst=${unlimitedRate}`,
-  '--secure-port=0',
-  '--authentication-skip-lookup'
+  ...withoutPort
 ]
 
 export const isInstalled = (program: string): boolean => spawnSync(program, ['--version']).status === 0
@@ -60,17 +61,20 @@ export class UpstreamControlPlane {
 
   /**
    * Returns undefined if the binaries are not on the PATH. If `etcdServers` is set, no etcd is started. With
-   * `hasDefaults`, the API server keeps its flow control and all of its admission plugins.
+   * `hasDefaults`, the API server keeps its flow control and all of its admission plugins. etcd starts with a copy of
+   * the folder `etcdData`.
    */
   static async start({
     hasControllers = false,
     controllerOptions = [] as string[],
     etcdServers = '',
+    etcdData = '',
     hasDefaults = false,
     serverOptions: extraOptions = [] as string[]
   } = {}): Promise<UpstreamControlPlane | undefined> {
     if (!hasUpstream()) return undefined
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-upstream-'))
+    if (etcdData !== '') fs.cpSync(etcdData, path.join(directory, etcdFolder), { recursive: true })
     const ports: number[] = []
     for (
       let port = portFirst + Math.floor(Math.random() * portSpan);
@@ -122,6 +126,10 @@ export class UpstreamControlPlane {
     return this.#directory
   }
 
+  get etcdData(): string {
+    return path.join(this.#directory, etcdFolder)
+  }
+
   cpuMs(): number {
     return this.pids.reduce((sum, pid) => sum + processCpuMs(pid), 0)
   }
@@ -138,10 +146,21 @@ export class UpstreamControlPlane {
   }
 
   /** Starts a program that takes `--kubeconfig`. It counts as part of the control plane, and `stop` kills it. */
-  startClient(program: string, options: readonly string[], env = process.env): ChildProcess {
-    const child = spawn(program, [`--kubeconfig=${this.kubeconfig}`, ...options], { env, stdio: 'ignore' })
+  startClient(
+    program: string,
+    options: readonly string[],
+    { env = process.env, stdout = 'ignore' as IOType } = {}
+  ): ChildProcess {
+    const stdio: StdioOptions = ['ignore', stdout, 'ignore']
+    const child = spawn(program, [`--kubeconfig=${this.kubeconfig}`, ...options], { env, stdio })
     this.#children.push(child)
     return child
+  }
+
+  /** Starts the controller manager and the scheduler with their default rate limits. */
+  startDefaultControllers(options: readonly string[] = []): void {
+    this.startClient('kube-controller-manager', [...withoutPort, this.#pluginsOption, ...options])
+    this.startClient(upstreamScheduler, [...withoutPort, ...options])
   }
 
   async stop(): Promise<void> {
@@ -150,11 +169,12 @@ export class UpstreamControlPlane {
     fs.rmSync(this.#directory, { recursive: true, force: true })
   }
 
+  get #pluginsOption(): string {
+    return `--flex-volume-plugin-dir=${path.join(this.#directory, 'volume-plugins')}`
+  }
+
   #startControllers(extraOptions: readonly string[]): void {
-    const options = [
-      ...clientOptions(this.kubeconfig),
-      `--flex-volume-plugin-dir=${path.join(this.#directory, 'volume-plugins')}`
-    ]
+    const options = [...clientOptions(this.kubeconfig), this.#pluginsOption]
     this.#children.push(spawn('kube-controller-manager', [...options, ...extraOptions], { stdio: 'ignore' }))
   }
 
@@ -199,7 +219,7 @@ export async function killAndWait(child: ChildProcess): Promise<void> {
 }
 
 const etcdOptions = (directory: string, clients: string, peers: string): string[] => [
-  `--data-dir=${path.join(directory, 'etcd')}`,
+  `--data-dir=${path.join(directory, etcdFolder)}`,
   `--listen-client-urls=${clients}`,
   `--advertise-client-urls=${clients}`,
   `--listen-peer-urls=${peers}`,

@@ -2,14 +2,13 @@
 // Two kwok processes play the nodes, and the one of the first zone is killed.
 
 import { readFileSync } from 'node:fs'
-import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parse } from 'yaml'
 import { runCommand, type StudyFile, withFile } from './command-usage.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
 import { createNodes, hasKwok, startKwok } from './kwok-cluster.js'
 import type { Measurement, Scenario } from './scenario.js'
-import { UpstreamControlPlane, upstreamScheduler } from './upstream-control-plane.js'
+import { UpstreamControlPlane } from './upstream-control-plane.js'
 
 const study: StudyFile = parse(readFileSync('examples/studies/zone-outage.yaml', 'utf8'))
 const nodeCounts = [30, 300]
@@ -19,7 +18,6 @@ const deployments = '/apis/apps/v1/namespaces/default/deployments'
 const replicas = 300
 const pollMs = 1_000
 const timeoutMs = 3_600_000
-const withoutPort = ['--secure-port=0', '--authentication-skip-lookup']
 
 interface Recovery {
   readonly recoveryS: number
@@ -70,9 +68,7 @@ async function recoverOnUpstream(nodeCount: number): Promise<Recovery> {
     throw new Error(`the Deployment on ${nodeCount} of kwok's nodes did not reach its expected size`)
   }
   try {
-    const plugins = `--flex-volume-plugin-dir=${path.join(cluster.directory, 'volume-plugins')}`
-    cluster.startClient('kube-controller-manager', [...withoutPort, plugins])
-    cluster.startClient(upstreamScheduler, withoutPort)
+    cluster.startDefaultControllers()
     const doomed = startKwok(cluster, [`--manage-nodes-with-label-selector=${zoneLabel}=a`, '--cidr=10.128.0.0/14'])
     startKwok(cluster, [`--manage-nodes-with-label-selector=${zoneLabel}!=a`, '--cidr=10.132.0.0/14'])
     await createNodes(load, nodeCount, index => ({ [zoneLabel]: zones[index % zones.length] as string }))

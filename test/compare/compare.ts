@@ -6,6 +6,7 @@
 // - `npm run compare -- faults` compares the two while their components fail. `faults/compare-faults.ts` has its flags.
 // - `npm run compare -- matrix` compares every workload under every fault. See `faults/matrix/compare-matrix.ts`.
 // - `npm run compare -- pace` compares how long ordinary operations take. See `pace/compare-pace.ts`.
+// - `npm run compare -- exports` compares losses and drains in exported clusters. See `exports/compare-exports.ts`.
 // - `npm run compare -- REAL_KUBECONFIG OUR_KUBECONFIG` sends only the random objects, to running servers.
 //
 // `--count 3000`, `--seed 1`, `--kind Pod` and `--field REGEXP` control the generated input. Each difference is printed
@@ -17,6 +18,7 @@ import { parseArgs } from 'node:util'
 import { onBoth, Server } from './api-server-client.js'
 import { ClusterScenarioContext, prepareCluster } from './cluster-scenario-context.js'
 import { ControlPlanes, requirePrograms } from './control-planes.js'
+import { compareExports } from './exports/compare-exports.js'
 import { compareFaults } from './faults/compare-faults.js'
 import { compareMatrix } from './faults/matrix/compare-matrix.js'
 import { compareFields } from './fields/compare-fields.js'
@@ -40,6 +42,7 @@ const options = {
 async function run(): Promise<boolean> {
   if (process.argv[2] === 'faults') return compareFaults(process.argv.slice(3))
   if (process.argv[2] === 'matrix') return compareMatrix(process.argv.slice(3))
+  if (process.argv[2] === 'exports') return compareExports(process.argv.slice(3))
   if (process.argv[2] === 'pace') return comparePace(process.argv.slice(3))
   const { values, positionals } = parseArgs({ allowPositionals: true, options })
   const randomOptions: RandomObjectOptions = {

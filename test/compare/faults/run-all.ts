@@ -3,16 +3,16 @@
 import type { Experiment } from './experiment.js'
 import type { Results } from './results.js'
 
-export type Runner = (experiment: Experiment, onStarted: () => void) => Promise<Results>
+export type Runner<E = Experiment, R = Results> = (experiment: E, onStarted: () => void) => Promise<R>
 
 /**
  * Only one cluster starts at a time, because a start takes all processors. Resolves to false if an experiment failed.
  */
-export async function runAll(
-  selected: Experiment[],
+export async function runAll<E extends { readonly name: string }, R>(
+  selected: E[],
   jobs: number,
-  run: Runner,
-  onResults: (experiment: Experiment, results: Results) => void
+  run: Runner<E, R>,
+  onResults: (experiment: E, results: R) => void
 ) {
   const running = new Set<Promise<void>>()
   let hasFailed = false
