@@ -37,11 +37,28 @@ const waiting = (reason: string) => ({ state: { waiting: { reason } } })
 
 const taints = [{ key: 'node.kubernetes.io/unreachable', effect: 'NoSchedule' }]
 
+const full = node('full', { spec: { taints: [{ key: 'node.kubernetes.io/disk-pressure', effect: 'NoSchedule' }] } })
+full.status.conditions.push({ type: 'DiskPressure', status: 'True' })
+const elsewhere = { host: '192.0.2.11', port: 80 }
+const unprovisioned = {
+  apiVersion: 'v1',
+  kind: 'PersistentVolumeClaim',
+  metadata: {
+    name: 'unprovisioned',
+    namespace: 'shop',
+    creationTimestamp: created,
+    annotations: { 'volume.kubernetes.io/storage-provisioner': 'block.example.com' }
+  },
+  spec: { ...volumeClaimTemplates[0].spec, storageClassName: 'block' },
+  status: { phase: 'Pending' }
+}
+
 const objects = [
   ...[
     node(first),
     node(second),
     node(cordoned, { spec: { unschedulable: true } }),
+    full,
     node('dead', { ready: 'Unknown', spec: { taints } })
   ],
   ...[web, oldSet, newSet, db, broken],
@@ -61,7 +78,7 @@ const objects = [
       csi: { driver: 'block.example.com', volumeHandle: 'vol-1' }
     }
   },
-  ...[first, second, cordoned].map((name, at) =>
+  ...[first, second, cordoned, 'full'].map((name, at) =>
     pod(`agent-${at}`, name, agent, { labels: { 'controller-revision-hash': 'real' } })
   ),
   pod('probed', first, undefined, { spec: probed }),
@@ -70,6 +87,28 @@ const objects = [
   pod('pg-1', second, operator),
   pod('crashing', second, undefined, { ...waiting('CrashLoopBackOff'), lastState: { terminated: { exitCode: 1 } } }),
   pod('broken-0', second, broken, waiting('ImagePullBackOff')),
+  pod('crowded-out', undefined, undefined, { spec: { nodeSelector: { 'kubernetes.io/hostname': 'full' } } }),
+  {
+    apiVersion: 'storage.k8s.io/v1',
+    kind: 'StorageClass',
+    metadata: { name: 'block' },
+    provisioner: 'block.example.com'
+  },
+  unprovisioned,
+  pod('diskless', undefined, undefined, {
+    spec: { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'unprovisioned' } }] }
+  }),
+  pod('remote-probe', first, undefined, {
+    spec: {
+      containers: [container({ livenessProbe: { httpGet: elsewhere }, readinessProbe: { tcpSocket: elsewhere } })]
+    }
+  }),
+  {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'database', namespace: 'shop' },
+    spec: { type: 'ExternalName', externalName: '192.0.2.12.example.com' }
+  },
   pod('pending', undefined, undefined, { spec: { nodeSelector: { gpu: 'true' } } }),
   {
     apiVersion: 'v1',
@@ -119,6 +158,11 @@ for (const kubernetesVersion of ['1.34', '1.37'])
     t.equal(reasonOf(named('broken-0')), 'ImagePullBackOff')
     t.ok(named('crashing').status.containerStatuses[0].restartCount > 1)
     t.equal(named('web-0').status.containerStatuses[0].restartCount, 0)
+    t.equal(
+      trace.find(({ key }) => key === 'pods/shop/web-0').object.status.conditions[0].lastProbeTime,
+      null,
+      'it has its zero values'
+    )
     t.equal(
       host.storedObjects('minions').value.find(({ metadata }) => metadata.name === cordoned).spec.unschedulable,
       true
@@ -178,5 +222,21 @@ t.test('a smaller pool starts without some nodes, and their pods are replaced', 
       .filter(({ metadata }) => metadata.labels.app === 'web')
       .map(isReady),
     [true, true]
+  )
+})
+
+t.test('a running pod gets no warning while its kubelet waits for the API', async t => {
+  // The kubelet's rate limit spreads these lists over two seconds.
+  const volumes = Array.from({ length: 200 }, (_, at) => ({
+    name: `config-${at}`,
+    configMap: { name: `config-${at}` }
+  }))
+  const exported = exportOf([node(first), pod('web', first, undefined, { spec: { volumes } })])
+  const host = new SimulatedHost({ cluster: { stores: 1 }, export: exported }, { cast, seed: 1 })
+  host.start()
+  host.cluster.world.run(host.nowMs() + 30_000)
+  t.strictSame(
+    host.storedObjects('events').value.filter(({ type }) => type === 'Warning'),
+    []
   )
 })

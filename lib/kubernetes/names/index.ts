@@ -297,6 +297,10 @@ export {
 
 /** The provisioner of the StorageClass `faulty`. */
 export const faultyProvisioner = 'kabuki.dev/faulty'
+/** `cloud-disk-controller` provisions no volume for a claim with this annotation. */
+export const stuckClaimAnnotation = 'kabuki.dev/stuck-claim'
+/** It lists the conditions that a node's kubelet reports without evicting any pod, such as `DiskPressure`. */
+export const stuckPressureAnnotation = 'kabuki.dev/stuck-pressure'
 export { normalizeControllerName } from './controller-names.js'
 export { overloadSubject } from './overload-subject.js'
 export * from './simulated-pod-annotations.js'

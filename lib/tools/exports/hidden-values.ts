@@ -53,9 +53,11 @@ function hideContainer(container: Container): void {
     if (handler !== undefined) hideHandler(handler)
 }
 
-/** A hook keeps the time for which it sleeps. */
+/** A hook keeps the time for which it sleeps. Without a host, a probe goes to its own pod. */
 function hideHandler(handler: LifecycleHandler): void {
   handler.exec &&= { command: isHookTimeKnown(handler) ? ['sleep', String(hookMs(handler) / 1000)] : [hiddenValue] }
+  delete handler.httpGet?.host
+  delete handler.tcpSocket?.host
   for (const header of handler.httpGet?.httpHeaders ?? []) header.value = hiddenValue
   if (handler.httpGet?.path !== undefined) handler.httpGet.path = handler.httpGet.path.replace(/\?.*/s, '')
 }

@@ -42,9 +42,9 @@ export const isTokenVolume = ({ name }: { readonly name: string }): boolean => n
 const createdMsOf = ({ metadata }: ApiObject): number => parseTime(metadata.creationTimestamp ?? '') ?? 0
 export const byAge = (a: ApiObject, b: ApiObject): number => createdMsOf(a) - createdMsOf(b)
 
-export function annotate(template: PodTemplateSpec, key: string, value: string): void {
-  template.metadata ??= {}
-  template.metadata.annotations = { ...template.metadata.annotations, [key]: value }
+export function annotate(object: Pick<PodTemplateSpec, 'metadata'>, key: string, value: string): void {
+  object.metadata ??= {}
+  object.metadata.annotations = { ...object.metadata.annotations, [key]: value }
 }
 
 /** Returns each object that creates pods, with its active pods, the oldest first. */

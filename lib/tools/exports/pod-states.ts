@@ -32,7 +32,9 @@ export function keepPodStates(objects: ObjectSet): void {
 }
 
 /** Old kubelets, and programs that play nodes, leave out some of a status. */
-function completeStatuses({ spec, status = {} }: Pod): void {
+function completeStatuses({ metadata: { generation }, spec, status = {} }: Pod): void {
+  if (generation !== undefined)
+    for (const each of [status, ...(status.conditions ?? [])]) each.observedGeneration ??= generation
   const ready = findCondition(status.conditions, 'Ready')?.status !== 'False'
   status.containerStatuses ??= spec.containers.map(({ name, image = '' }) => ({
     name,

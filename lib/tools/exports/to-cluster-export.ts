@@ -18,6 +18,7 @@ import { isActive } from './pod-specs.js'
 import { keepPodStates } from './pod-states.js'
 import { findPodWebhooks } from './pod-webhooks.js'
 import { keepStartTimes } from './start-times.js'
+import { keepStuckObjects } from './stuck-objects.js'
 import { holdAutoscalers, matchDeploymentsToReplicaSets, matchTemplatesToPods } from './templates.js'
 import { fillVolumes } from './volumes.js'
 
@@ -64,7 +65,7 @@ export function toClusterExport({ manifests, listedKinds }: ParsedExport, loadSc
     else leftOut.push(nameOf(manifest.object))
   }
   leftOut.push(...dropPodsWithoutNode(objects).map(nameOf))
-  complete(objects, decoder)
+  complete(objects, decoder, takenAtMs)
   for (const { metadata } of objects.all()) metadata.creationTimestamp ??= formatTime(takenAtMs)
   return {
     kubernetesVersion,
@@ -78,10 +79,11 @@ export function toClusterExport({ manifests, listedKinds }: ParsedExport, loadSc
   }
 }
 
-function complete(objects: ObjectSet, decoder: ObjectDecoder): void {
+function complete(objects: ObjectSet, decoder: ObjectDecoder, takenAtMs: number): void {
   fillOwners(objects, decoder)
   matchTemplatesToPods(objects)
   keepPodStates(objects)
+  keepStuckObjects(objects, takenAtMs)
   keepStartTimes(objects)
   fillInputs(objects)
   fillVolumes(objects)

@@ -14,6 +14,7 @@ import type {
   StorageClass,
   VolumeAttachment
 } from '../../kinds/index.js'
+import { stuckClaimAnnotation } from '../../names/index.js'
 import { rule } from '../../roles/index.js'
 import { classNameOf, isFileShareDriver, volumeAnnotations } from '../../volumes/index.js'
 import {
@@ -57,8 +58,8 @@ class CloudDiskController {
     this.#drivers = scope.informer({ resource: resources.csiDrivers })
     scope.reconcileEach<PersistentVolumeClaim>({
       resource: resources.persistentVolumeClaims,
-      filter: ({ metadata, spec }) =>
-        !spec.volumeName && metadata.annotations?.[volumeAnnotations.provisioner] !== undefined,
+      filter: ({ metadata: { annotations = {} }, spec }) =>
+        !spec.volumeName && volumeAnnotations.provisioner in annotations && !(stuckClaimAnnotation in annotations),
       reconcile: claim => this.#provision(claim)
     })
     scope.reconcileEach<PersistentVolume>({

@@ -1,7 +1,12 @@
 // Pure functions that build the Node object that a kubelet registers, its status and its Lease.
 
 import type { Lease, Node, NodeStatus, ResourceList } from '../../kinds/index.js'
-import { builtInOsImage, providedNodeIpAnnotation, uninitializedTaint } from '../../names/index.js'
+import {
+  builtInOsImage,
+  providedNodeIpAnnotation,
+  stuckPressureAnnotation,
+  uninitializedTaint
+} from '../../names/index.js'
 import { withSecondaryAddress } from '../../network/index.js'
 import { type Condition, findCondition, formatMicroTime, formatTime } from '../../object/index.js'
 import type { RuntimeStatus } from '../container-runtime-interface.js'
@@ -195,6 +200,11 @@ const pressureTable: readonly (readonly [type: NodeProblem, healthy: ConditionTe
 ]
 
 const ownedConditionTypes: readonly string[] = [...pressureTable.map(([type]) => type), 'Ready']
+
+export function stuckPressuresOf({ metadata }: Node): NodeProblem[] {
+  const listed = metadata.annotations?.[stuckPressureAnnotation]?.split(',') ?? []
+  return pressureTable.map(([type]) => type).filter(type => listed.includes(type))
+}
 
 function readyText(problems: readonly ReportedProblem[]): ConditionText {
   const messages = readinessMessages(problems)

@@ -43,6 +43,7 @@ import {
   type PluginStatus,
   podRanges,
   type ReportedProblem,
+  stuckPressuresOf,
   withPlugins,
   withRuntime
 } from './build-node-status-and-lease.js'
@@ -242,7 +243,7 @@ export class NodeAgent {
   *#report(node: Node, force = false): Flow<'done' | 'refused'> {
     const { facts, statusReportMs, pressure, runtimeHealth } = this.#options
     const nowMs = this.#ctx.clusterMs
-    const problems = pressure.problems(nowMs)
+    const problems = [...pressure.problems(nowMs), ...stuckPressuresOf(node)]
     const runtimeCauses = runtimeHealth.outageCauses()
     const reported: readonly ReportedProblem[] =
       runtimeCauses.length > 0 ? [...problems, 'runtime', ...runtimeHealth.relistProblems()] : problems

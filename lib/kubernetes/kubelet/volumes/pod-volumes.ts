@@ -36,6 +36,7 @@ export const mountRetryMs = { min: 500, max: 122_000 }
 const rootCa = 'kube-root-ca.crt'
 const watchPollMs = 5
 const watchTimeoutMs = 500 // How long a mount waits for an object that another component is about to create.
+const inheritedPollMs = 1_000
 const resumeRetryMs = { baseMs: 250, maxMs: 30_000 }
 const expansionPollMs = 10_000
 const renewalRetryMs = 60_000 // This matches the sync period of upstream's kubelet.
@@ -202,8 +203,20 @@ export class PodVolumes {
 
   /** Resumes after a kubelet restart, and gives the running containers any changes that happened in the meantime. */
   *resume(): Flow<void> {
+    if (this.#host.inheritsPods) yield* this.#awaitSources()
+    if (this.#isReleased) return
     if (yield* this.mount()) this.#refreshAll()
     else if (this.#certificates !== undefined) this.#resuming = this.#host.ctx.run(this.#resumeLater())
+  }
+
+  /** All kubelets of an export start at once. The real ones did not, so a slow watch is no failure of the pod. */
+  *#awaitSources(): Flow<void> {
+    const needed = volumeSources(this.#owner.pod)
+    const { namespace = '' } = this.#owner.pod.metadata
+    for (const kind of projectedKinds) for (const name of needed[kind]) this.#watchOne(kind, name)
+    const isSynced = (kind: ProjectedKind): boolean =>
+      needed[kind].values().every(name => this.#host.objects.isSynced(kind, namespace, name))
+    while (!this.#isReleased && !projectedKinds.every(isSynced)) yield* sleep('monotonic', inheritedPollMs)
   }
 
   /**

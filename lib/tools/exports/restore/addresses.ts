@@ -10,6 +10,8 @@ import { isFinished } from '../pod-specs.js'
 const firstPodIndex = 2
 /** The addresses below this are kept for Services that ask for one, such as the cluster's DNS. */
 const firstServiceIndex = 16
+/** RFC 6761 reserves this top-level domain. */
+const unresolvableName = 'hidden.invalid'
 
 /** `prefixesByNode` has the address prefixes of each node with a machine, the primary IP family first. */
 export function assignAddresses(
@@ -57,6 +59,7 @@ function assignService(service: Service, address: string): void {
   const { externalIPs: _external, loadBalancerIP: _balancer, ...spec } = service.spec
   service.status = { loadBalancer: {} }
   service.spec = spec
+  if (spec.externalName !== undefined) spec.externalName = unresolvableName
   if (spec.type === 'ExternalName') return
   const clusterIP = spec.clusterIP === 'None' ? 'None' : address
   Object.assign(spec, {

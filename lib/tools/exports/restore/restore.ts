@@ -2,7 +2,7 @@
 
 import { defaultVersion, type GateConfig, versionKey } from '../../../kubernetes/feature-gates/index.js'
 import type { Kind } from '../../../kubernetes/kinds/index.js'
-import { type ApiObject, cloneJson, type Schemas } from '../../../kubernetes/object/index.js'
+import { type ApiObject, cloneJson, type Schemas, withZeros } from '../../../kubernetes/object/index.js'
 import type { ActorArgsByName, MachineSpec } from '../../../kubernetes/topology/index.js'
 import { packValue } from '../../../runtime/std/index.js'
 import { Mvcc } from '../../../store/mvcc/index.js'
@@ -56,7 +56,10 @@ export function restoreExport(source: ClusterExport, target: RestoreTarget): Res
     void mvcc.apply({ type: 'put', key, value: packValue(encoder.encode(JSON.stringify(value))) })
   const { kubernetesVersion = defaultVersion } = config
   if (kubernetesVersion !== defaultVersion) put(versionKey, { kubernetesVersion })
-  for (const object of objects.all()) put(keyOf(decoder.kindOf(object) as Kind, object), inStoredOrder(object))
+  for (const object of objects.all()) {
+    const kind = decoder.kindOf(object) as Kind
+    put(keyOf(kind, object), withZeros(schemas, kind.schemaName, inStoredOrder(object)))
+  }
   return { mvcc, machines: machines.map(machine => withContainers(machine, containersOn(machine.name))) }
 }
 
