@@ -1,9 +1,8 @@
 // Runs the benchmark scenarios one after the other, and prints each measurement next to its target.
 //
-// npm run bench -- [store api | --only store,api] [--long] [--against CHECKOUT]
+// npm run bench -- [store api | --only store,api] [--long] [--against CHECKOUT] [--list]
 
 import { spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { printResults } from './report.js'
@@ -55,6 +54,7 @@ const scenarios: Readonly<Record<string, () => Promise<Scenario>>> = {
   'overload-studies': async () => (await import('./overload/studies.js')).overloadStudies,
   growth: async () => (await import('./growth.js')).growth,
   'large-clusters': async () => (await import('./large-clusters.js')).largeClusters,
+  exports: async () => (await import('./large-exports.js')).largeExports,
   'zone-outage': async () => (await import('./zone-outage.js')).zoneOutage,
   'election-time': async () => (await import('./election-time.js')).electionTime,
   starvation: async () => (await import('./cpu-starvation.js')).starvation
@@ -64,7 +64,12 @@ const wireScript = fileURLToPath(new URL('./cross-thread-messages.js', import.me
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { only: { type: 'string' }, long: { type: 'boolean', default: false }, against: { type: 'string' } }
+  options: {
+    only: { type: 'string' },
+    long: { type: 'boolean', default: false },
+    against: { type: 'string' },
+    list: { type: 'boolean' }
+  }
 })
 const requestedNames = [...positionals, ...(values.only?.split(',') ?? [])]
 /** One of these needs a second checkout, and the other rewrites a source file. */
@@ -80,11 +85,13 @@ if (unknown.length > 0)
 
 for (const name of selectedNames) {
   if (name === 'wire') {
-    if (existsSync(wireScript)) spawnSync(process.execPath, [wireScript], { stdio: 'inherit' })
+    console.log('\nwire: messages between threads')
+    if (!values.list) spawnSync(process.execPath, [wireScript], { stdio: 'inherit' })
     continue
   }
   const scenario = await (scenarios[name] as () => Promise<Scenario>)()
   console.log(`\n${scenario.name}: ${scenario.description}`)
+  if (values.list) continue
   if (scenario.liftsLimits === true)
     console.log('Rate limits are lifted: kabuki has --timing quick, and a peer has no client limits.')
   try {

@@ -1,5 +1,4 @@
-// Runs the commands of docs/guides/chaos-test-a-service.md, and checks that docs/reference/experiments.md links to
-// every example.
+// Runs the commands of the guides to chaos tests, and checks that docs/reference/experiments.md links to every example.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
@@ -23,4 +22,8 @@ t.test('the CI workflow in the guide uses a tested command', async t => {
 
 t.test('the commands in chaos-test-a-service.md print what the guide shows', { skip: skipUnlessLong }, t =>
   runGuide(t, guide)
+)
+
+t.test('the commands in rehearse-on-your-cluster.md print what the guide shows', { skip: skipUnlessLong }, t =>
+  runGuide(t, 'docs/guides/rehearse-on-your-cluster.md')
 )

@@ -84,6 +84,7 @@ export class UpstreamCluster {
     using _timer = setInterval(observe, pollMs)
     await (this.#fault.action === 'lose' ? this.#loseNodes() : this.#drainNodes())
     if (this.#watch.exitCode !== null) throw new Error('the watch of the pods has ended')
+    await this.#requireNoOtherLoss()
     return observer.outcome
   }
 
@@ -103,6 +104,14 @@ export class UpstreamCluster {
         if (!/timeout reached|context deadline/.test(error.stderr)) throw error
       })
     await sleep(1000 * afterDrainS)
+  }
+
+  async #requireNoOtherLoss(): Promise<void> {
+    const selector = '--field-selector=reason=NodeNotReady,involvedObject.kind=Node'
+    const names = await this.#kubectl('get', 'events', selector, '-o=jsonpath={..involvedObject.name}')
+    const expected = this.#fault.action === 'lose' ? this.#fault.nodes : []
+    const other = names.match(/\S+/g)?.find(name => !expected.includes(name))
+    if (other !== undefined) throw new Error(`${other} missed its heartbeats: record on an idle machine, with etcd 3.6`)
   }
 
   #startNodes(): void {
@@ -130,10 +139,11 @@ export class UpstreamCluster {
   }
 
   #watchPods(): void {
-    const path = '/api/v1/namespaces/default/pods?watch=1&timeoutSeconds=7200'
+    const path = '/api/v1/namespaces/default/pods?watch=1&resourceVersion=0&timeoutSeconds=7200'
     this.#watch = this.#plane.startClient('kubectl', ['get', '--raw', path], { stdout: 'pipe' })
     createInterface({ input: this.#watch.stdout }).on('line', line => {
       const { type, object } = JSON.parse(line)
+      if (type === 'ERROR') throw new Error(`the watch of the pods has failed: ${object.message}`)
       this.#changedAtMs = performance.now()
       if (type === 'DELETED') this.#pods.delete(object.metadata.uid)
       else this.#pods.set(object.metadata.uid, object)
