@@ -35,6 +35,8 @@ export function compareExports(args: string[]): Promise<boolean> {
 function record(numbers: readonly number[], jobs: number): Promise<boolean> {
   if (!(jobs >= 1)) throw new Error('--jobs takes a positive number')
   if (!hasKwok()) throw new Error("--record needs kwok and upstream's control plane on the PATH")
+  // Each control plane has an exit handler.
+  process.setMaxListeners(0)
   const clusters = numbers.map(number => ({ name: `cluster ${number}`, number }))
   const run = ({ number }, onStarted) => recordCluster(number, onStarted)
   return runAll(clusters, jobs, run, ({ name, number }, recording) => {
