@@ -75,11 +75,15 @@ function applicationObjects(index: number, nodeCount: number): object[] {
   const labels = { app: name, 'pod-template-hash': '6cbbf64cf5' }
   const deployment = objectOf('apps/v1', 'Deployment', metadata)
   const set = ownedBy(deployment, objectOf('apps/v1', 'ReplicaSet', { name: `${name}-6cbbf64cf5`, namespace, labels }))
-  const status = { replicas, readyReplicas: replicas, availableReplicas: replicas }
+  const status = { replicas, updatedReplicas: replicas, readyReplicas: replicas, availableReplicas: replicas }
   const budget = { maxUnavailable: 1, selector: { matchLabels: metadata.labels } }
   return [
     { ...deployment, spec: { replicas, ...workloadSpecOf(name, metadata.labels) }, status },
-    { ...set, spec: { replicas, ...workloadSpecOf(name, labels) }, status },
+    {
+      ...set,
+      spec: { replicas, ...workloadSpecOf(name, labels) },
+      status: { ...status, fullyLabeledReplicas: replicas }
+    },
     { ...objectOf('v1', 'Service', metadata), spec: { selector: metadata.labels, ports: [{ port: 8080 }] } },
     { ...objectOf('policy/v1', 'PodDisruptionBudget', metadata), spec: budget },
     ...range(replicas).map(replica => podOf(set, name, (index * replicas + replica) % nodeCount))
@@ -114,6 +118,16 @@ function containerOf(name: string, port: number) {
   }
 }
 
+const tokenVolume = {
+  name: 'kube-api-access-dbmpt',
+  projected: {
+    sources: [
+      { serviceAccountToken: { expirationSeconds: 3607, path: 'token' } },
+      { configMap: { name: 'kube-root-ca.crt', items: [{ key: 'ca.crt', path: 'ca.crt' }] } }
+    ]
+  }
+}
+
 function podOf(owner: ApiObject, app: string, nodeIndex: number): object {
   const { containers, volumes } = podSpecOf(app)
   const metadata = { ...owner.metadata, name: `${owner.metadata.name}-${randomUUID().slice(0, 8)}` }
@@ -139,7 +153,13 @@ function podOf(owner: ApiObject, app: string, nodeIndex: number): object {
   }))
   return {
     ...ownedBy(owner, objectOf('v1', 'Pod', { name, namespace, labels })),
-    spec: { containers, volumes, tolerations, nodeName: nodeNameOf(nodeIndex), serviceAccountName: 'default' },
+    spec: {
+      containers,
+      volumes: [...volumes, tokenVolume],
+      tolerations,
+      nodeName: nodeNameOf(nodeIndex),
+      serviceAccountName: 'default'
+    },
     status: {
       phase: 'Running',
       qosClass: 'Burstable',

@@ -13,7 +13,10 @@ const pollMs = 250
 
 function stepsOf({ action, nodes }: ClusterFault): object[] {
   if (action === 'lose')
-    return [{ fault: { action: 'kill', targets: nodes, power: true, stayDown: true } }, { wait: `${lossWatchS}s` }]
+    return [
+      { fault: { action: 'kill', targets: [nodes.join()], power: true, stayDown: true } },
+      { wait: `${lossWatchS}s` }
+    ]
   const drains = nodes.map(node => ({ drain: node, within: `${drainTimeoutS}s`, continueOnFailure: true }))
   return [...drains, { wait: `${afterDrainS}s` }]
 }

@@ -209,14 +209,16 @@ export class PodVolumes {
     else if (this.#certificates !== undefined) this.#resuming = this.#host.ctx.run(this.#resumeLater())
   }
 
-  /** All kubelets of an export start at once. The real ones did not, so a slow watch is no failure of the pod. */
+  /** All kubelets of an export start at once. The real ones did not, so a late source is no failure of the pod. */
   *#awaitSources(): Flow<void> {
     const needed = volumeSources(this.#owner.pod)
     const { namespace = '' } = this.#owner.pod.metadata
     for (const kind of projectedKinds) for (const name of needed[kind]) this.#watchOne(kind, name)
     const isSynced = (kind: ProjectedKind): boolean =>
       needed[kind].values().every(name => this.#host.objects.isSynced(kind, namespace, name))
-    while (!this.#isReleased && !projectedKinds.every(isSynced)) yield* sleep('monotonic', inheritedPollMs)
+    const lacksRootCa = (): boolean => needed.configMaps.has(rootCa) && !this.#objects.has(`configMaps/${rootCa}`)
+    while (!this.#isReleased && (lacksRootCa() || !projectedKinds.every(isSynced)))
+      yield* sleep('monotonic', inheritedPollMs)
   }
 
   /**
