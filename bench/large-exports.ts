@@ -18,7 +18,7 @@ const sizes: readonly ExportSize[] = [
   { nodes: 100, podsPerNode: 10 },
   { nodes: 1_000, podsPerNode: 10 }
 ]
-const largest: ExportSize = { nodes: 2_000, podsPerNode: 15 }
+const largest: ExportSize = { nodes: 2_000, podsPerNode: 10 }
 /** A node that misses its heartbeats is noticed within this time. */
 const observedMs = 90_000
 

@@ -8,6 +8,7 @@ import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
 import {
   type Experiment,
   ExperimentError,
+  estimateMemoryMb,
   experimentName,
   formatJunitReport,
   type JudgedReport,
@@ -146,7 +147,7 @@ async function executeInSimulator(
   if (signal.aborted) interrupt()
   signal.addEventListener('abort', interrupt)
   const traceFile = trace === undefined ? undefined : new TraceFile(trace, title)
-  const pool = SeedPool.forOneRun(seedPoolUrl)
+  const pool = SeedPool.forOneRun(seedPoolUrl, estimateMemoryMb(experiment))
   try {
     const order: ExperimentTask = {
       file,

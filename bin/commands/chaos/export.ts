@@ -6,7 +6,7 @@ import * as path from 'node:path'
 import { loadSimulatorHost } from '../../../lib/hosts/simulator/node/index.js'
 import { makeStateFolder, writePrivateOutput } from '../../../lib/runtime/platform/index.js'
 import { formatCount, formatDuration } from '../../../lib/runtime/std/index.js'
-import { seedDefault } from '../../../lib/tools/chaos/experiment/index.js'
+import { estimateExportMemoryMb, seedDefault } from '../../../lib/tools/chaos/experiment/index.js'
 import { runExportScenarios } from '../../../lib/tools/chaos/runner/index.js'
 import {
   type ExportOutcome,
@@ -66,6 +66,7 @@ async function execute(
   onProgress: (text: string) => void
 ): Promise<ExportOutcome> {
   const cluster = readExport(sources)
+  const runMb = estimateExportMemoryMb(cluster)
   const { signal } = new Interruption()
   return runExportScenarios({
     cluster,
@@ -76,7 +77,7 @@ async function execute(
     save,
     signal,
     onProgress,
-    startSimulator: () => loadSimulatorHost().then(({ SimulatorHost }) => new SimulatorHost(signal, jobs)),
+    startSimulator: () => loadSimulatorHost().then(({ SimulatorHost }) => new SimulatorHost(signal, jobs, runMb)),
     replayOf: scenario => replayCommand({ '--scenarios': scenario })
   })
 }

@@ -80,9 +80,9 @@ export class SeedPool {
     this.#pool.on('message', ({ listenerId, progress }: ProgressMessage) => this.#listeners.get(listenerId)?.(progress))
   }
 
-  /** A run that has the machine to itself gets as much heap as Node gives to the main thread. */
-  static forOneRun(worker: string): SeedPool {
-    const runMb = getHeapStatistics().heap_size_limit / 2 ** 20 / heapReserveFactor
+  /** A run that has the machine to itself gets at least as much heap as Node gives to the main thread. */
+  static forOneRun(worker: string, expectedMb = 0): SeedPool {
+    const runMb = Math.max(expectedMb, getHeapStatistics().heap_size_limit / 2 ** 20 / heapReserveFactor)
     return new SeedPool({ threads: 1, runMb, worker })
   }
 

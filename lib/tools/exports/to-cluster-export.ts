@@ -24,7 +24,7 @@ import { fillVolumes } from './volumes.js'
 
 export type SchemaLoader = (version: KubernetesVersion) => Schemas
 
-const objectsMaxByKind = { Node: 2_000, Pod: 30_000 }
+const objectsMaxByKind = { Node: 2_000, Pod: 20_000 }
 /** A node has a /24 for itself and its pods. */
 const podsPerNodeMax = 250
 

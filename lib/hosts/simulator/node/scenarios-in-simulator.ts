@@ -17,9 +17,10 @@ export class SimulatorHost implements ScenarioHost {
   readonly #signal: AbortSignal
   #stopped: Promise<void> | undefined
 
-  constructor(signal: AbortSignal, jobs = Math.min(jobsDefaultMax, availableParallelism())) {
+  /** `runMb` is the memory that a run is expected to need. */
+  constructor(signal: AbortSignal, jobs = Math.min(jobsDefaultMax, availableParallelism()), runMb = 1) {
     tuneForSustainedLoad()
-    this.#pool = new SeedPool({ threads: jobs, worker: seedPoolUrl })
+    this.#pool = new SeedPool({ threads: jobs, runMb, worker: seedPoolUrl })
     this.#signal = signal
     signal.addEventListener('abort', () => void this.stop())
   }

@@ -51,7 +51,7 @@ export {
   readExperimentDocument,
   readWorkloadFile
 } from './experiment-file-parser.js'
-export { estimateMemoryMb } from './experiment-size.js'
+export { estimateExportMemoryMb, estimateMemoryMb } from './experiment-size.js'
 export type { ExportLoader } from './export-parser.js'
 export { HealthCheck } from './health-check.js'
 export { renderHtmlReport } from './html-report.js'

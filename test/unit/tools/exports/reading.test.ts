@@ -2,6 +2,11 @@
 
 import t from 'tap'
 import { formatYaml } from '../../../../lib/kubernetes/yaml/index.js'
+import {
+  estimateExportMemoryMb,
+  estimateMemoryMb,
+  readExperiment
+} from '../../../../lib/tools/chaos/experiment/index.js'
 import { parseExport } from '../../../../lib/tools/exports/index.js'
 import { isExport, readExport } from '../../../../lib/tools/exports/node/index.js'
 import { nearestVersion, poolOf } from '../../../../lib/tools/exports/nodes.js'
@@ -131,4 +136,17 @@ t.test('a template gets what admission added to its pods', async t => {
   const { spec } = find(cluster, 'ReplicaSet', 'web').spec.template
   t.hasStrict(spec.containers[1], proxy)
   t.strictSame(spec.tolerations, tolerations)
+})
+
+t.test('the memory for a run grows with the nodes and pods of its export', async t => {
+  const exported = exportOf([node('a'), node('b'), ...['x', 'y', 'z', 'v', 'w'].map(name => pod(name, 'a', undefined))])
+  const experiment = readExperiment(
+    'x.yaml',
+    'cluster: { from: prod.yaml }\nsteps: [{ wait: 1s }]',
+    () => '',
+    undefined,
+    undefined,
+    () => exported
+  )
+  t.strictSame([estimateMemoryMb(experiment), estimateExportMemoryMb(exported)], [453, 453])
 })
