@@ -26,7 +26,10 @@ export function parseExport(input: string, file: string): ParsedExport {
   const documents = jsonStart.test(text) ? parseJsonDocuments(text, file) : parseYamlDocuments(text, file)
   for (const { value, line } of documents)
     if (isMap(value) && value.items !== undefined && value.kind === undefined)
-      throw errorAt({ file, line }, 'the list has no kind, so the file was cut off or kubectl is too old: export it again')
+      throw errorAt(
+        { file, line },
+        'the list has no kind, so the file was cut off or kubectl is too old: export it again'
+      )
   return {
     manifests: documents.flatMap(({ value }) => toManifests(value, { file })),
     listedKinds: documents.flatMap(({ value }) => /^(\w+)List$/.exec(isMap(value) ? String(value.kind) : '')?.[1] ?? [])
