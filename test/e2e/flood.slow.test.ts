@@ -17,6 +17,20 @@ spec:
   names: { kind: Widget, plural: widgets }
   versions: [{ name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object } } }]`)
 
+t.test('a flood loses its client on a removed node, and ends with its last client', async t => {
+  await cluster.client.apply('{ apiVersion: example.com/v1, kind: Widget, metadata: { name: one } }')
+  await cluster.chaos.flood('apiserver', { request: 'list widgets.example.com', rate: 20, fromNodes: true })
+  await cluster.nodes.remove('worker-1')
+  const readSucceeded = async () => (await cluster.chaos.list()).faults[0].flood.succeeded
+  const before = await readSucceeded()
+  while ((await readSucceeded()) < before + 10) await sleep(50)
+  await cluster.nodes.remove('worker-2')
+  const { faults, ended } = await cluster.chaos.list()
+  t.strictSame(faults, [])
+  t.hasStrict(ended.at(-1).flood, { rejected: 0, timedOut: 0 })
+})
+
+// This test comes last, because the API server is still busy with its requests when it ends.
 t.test('a flood keeps sending when its updates are large', async t => {
   const data = { text: 'x'.repeat(900_000) }
   await cluster.client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'large' }, data })
@@ -29,17 +43,4 @@ t.test('a flood keeps sending when its updates are large', async t => {
   await cluster.chaos.heal({ all: true })
   const { actors } = await statusOf(cluster)
   t.equal(actors.find(({ actor }) => actor === 'flooder')?.restarts, 0)
-})
-
-t.test('a flood loses its client on a removed node, and ends with its last client', async t => {
-  await cluster.client.apply('{ apiVersion: example.com/v1, kind: Widget, metadata: { name: one } }')
-  await cluster.chaos.flood('apiserver', { request: 'list widgets.example.com', rate: 20, fromNodes: true })
-  await cluster.nodes.remove('worker-1')
-  const readSucceeded = async () => (await cluster.chaos.list()).faults[0].flood.succeeded
-  const before = await readSucceeded()
-  while ((await readSucceeded()) < before + 10) await sleep(50)
-  await cluster.nodes.remove('worker-2')
-  const { faults, ended } = await cluster.chaos.list()
-  t.strictSame(faults, [])
-  t.hasStrict(ended.at(-1).flood, { rejected: 0, timedOut: 0 })
 })
