@@ -99,7 +99,71 @@ export function pod(name: string, nodeName: string | undefined, owner, options =
   }
 }
 
+/** The first letter of its name is its zone. */
+export function zonedNode(name: string, labels = {}) {
+  const placement = { 'topology.kubernetes.io/zone': name[0], 'example.com/pool': 'main' }
+  const zoned = node(name, { labels: { ...placement, ...labels } })
+  zoned.status.allocatable = { ...zoned.status.capacity }
+  return zoned
+}
+
+/** Returns the pods of a workload, one for each node. Without a node, a pod is Pending. Owners are rebuilt. */
+export function podsOf(app, nodeNames, { kind = 'ReplicaSet', apiVersion = 'apps/v1', cpu = '0', ...spec } = {}) {
+  const isHashed = kind === 'ReplicaSet'
+  const owner = { apiVersion, kind, name: isHashed ? `${app}-h` : app, uid: `uid-${app}`, controller: true }
+  const tolerations = ['not-ready', 'unreachable'].map(state => ({
+    key: `node.kubernetes.io/${state}`,
+    operator: 'Exists',
+    effect: 'NoExecute',
+    ...(kind !== 'DaemonSet' && { tolerationSeconds: 10 })
+  }))
+  const running = {
+    phase: 'Running',
+    conditions: ['PodScheduled', 'Initialized', 'ContainersReady', 'Ready'].map(type => isTrue(type))
+  }
+  return nodeNames.map((nodeName, index) => ({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: {
+      name: `${app}-${index}`,
+      namespace: 'default',
+      uid: `uid-${app}-${index}`,
+      labels: { app, ...(isHashed && { 'pod-template-hash': 'h' }) },
+      ...(kind !== 'Pod' && { ownerReferences: [owner] })
+    },
+    spec: {
+      ...(nodeName && { nodeName }),
+      containers: [{ name: 'main', image: 'example/app', resources: { requests: { cpu } } }],
+      tolerations,
+      ...spec
+    },
+    status: nodeName === undefined ? { phase: 'Pending' } : running
+  }))
+}
+
+export function statefulSetOf([pod, ...others]) {
+  const { name, uid } = pod.metadata.ownerReferences[0]
+  const { nodeName: _, ...spec } = pod.spec
+  const { labels } = pod.metadata
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'StatefulSet',
+    metadata: { name, namespace: 'default', uid },
+    spec: { replicas: 1 + others.length, selector: { matchLabels: labels }, template: { metadata: { labels }, spec } }
+  }
+}
+
+export const budget = (app, spec) => ({
+  apiVersion: 'policy/v1',
+  kind: 'PodDisruptionBudget',
+  metadata: { name: app, namespace: 'default' },
+  spec: { selector: { matchLabels: { app } }, ...spec }
+})
+
 export const listOf = (items: readonly object[]) => ({ apiVersion: 'v1', items, kind: 'List' })
 
-export const exportOf = (objects: readonly object[]) =>
-  toClusterExport(parseExport(JSON.stringify(listOf(objects)), 'prod.json'), loadSchemas)
+/** `listedKinds` are those of which the export has a list, even if it is empty. */
+export function exportOf(objects: readonly object[], listedKinds = ['PodDisruptionBudget']) {
+  const { manifests } = parseExport(JSON.stringify(listOf(objects)), 'prod.json')
+  return toClusterExport({ manifests, listedKinds }, loadSchemas)
+}

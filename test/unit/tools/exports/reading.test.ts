@@ -32,7 +32,7 @@ t.test('every format that kubectl prints gives the same cluster', async t => {
     app: { 'web.json': indented(web), fixtures: { 'nodes.json': nodes } },
     'manifests.yaml': formatYaml({ ...web, metadata: { name: 'web', annotations: { note: 'kind: Node' } } })
   })
-  const expected = JSON.parse(JSON.stringify(exportOf(objects)))
+  const expected = JSON.parse(JSON.stringify(exportOf(objects, [])))
   for (const name of ['list.yaml', 'list.json', 'windows.json', 'dump.txt', 'dump']) {
     t.ok(isExport([`${folder}/${name}`]), name)
     t.strictSame(JSON.parse(JSON.stringify(readExport([`${folder}/${name}`]))), expected, name)

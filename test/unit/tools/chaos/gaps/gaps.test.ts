@@ -3,18 +3,18 @@
 import t from 'tap'
 import { findGaps, withhold } from '../../../../../lib/tools/chaos/gaps/index.js'
 import { beforeRunMs, PodTracker } from '../../../../../lib/tools/chaos/losses/index.js'
-import { exportOf, node, podsOf, statefulSetOf } from '../scenarios/exported-objects.js'
+import { exportOf, podsOf, statefulSetOf, zonedNode } from '../../exports/exported-objects.js'
 import { service } from '../scenarios/manifests.js'
 
-const nodes = [node('a1'), node('b1')]
+const nodes = [zonedNode('a1'), zonedNode('b1')]
 const web = podsOf('web', ['a1', 'b1'])
 const db = podsOf('db', ['a1'], { kind: 'StatefulSet' })
 const withClaim = podsOf('files', ['a1'], { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] })
 const operatorOwner = { apiVersion: 'example.com/v1', kind: 'Database', name: 'db', uid: 'x', controller: true }
 const managedSet = statefulSetOf(db)
 managedSet.metadata.ownerReferences = [operatorOwner]
-const controlPlane = ['a2', 'a3', 'b2'].map(name => node(name, { 'node-role.kubernetes.io/control-plane': '' }))
-const autoscaled = node('c1', { 'karpenter.sh/nodepool': 'main' })
+const controlPlane = ['a2', 'a3', 'b2'].map(name => zonedNode(name, { 'node-role.kubernetes.io/control-plane': '' }))
+const autoscaled = zonedNode('c1', { 'karpenter.sh/nodepool': 'main' })
 const webhook = (failurePolicy, resources = ['pods']) => [
   ...podsOf('hook', ['a1']),
   service('hook'),
@@ -72,7 +72,7 @@ const cases = {
     {
       lost: ['a1'],
       hasLostZone: true,
-      changed: [newPod(rejected("2 node(s) didn't match PersistentVolume's node affinity."))]
+      changed: [newPod(rejected("2 zonedNode(s) didn't match PersistentVolume's node affinity."))]
     },
     {}
   ],

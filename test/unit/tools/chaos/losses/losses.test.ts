@@ -9,7 +9,7 @@ import {
   PodTracker
 } from '../../../../../lib/tools/chaos/losses/index.js'
 import { describeRejection } from '../../../../../lib/tools/chaos/losses/scheduler-reasons.js'
-import { node, podsOf } from '../scenarios/exported-objects.js'
+import { podsOf, zonedNode } from '../../exports/exported-objects.js'
 
 const faultMs = 1_000
 const noticedMs = 51_000
@@ -23,10 +23,10 @@ function loseNode(initial, changes = [], { isNoticed = true, isTainted = true } 
   const nodes = new NodeTracker()
   const hits = new Map([['a1', faultMs]])
   pods.recordAll(beforeRunMs, initial)
-  nodes.record(faultMs, [node('a1'), node('b1')], hits)
+  nodes.record(faultMs, [zonedNode('a1'), zonedNode('b1')], hits)
   if (!isNoticed) return { pods, nodes }
   const taints = isTainted ? [{ key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' }] : []
-  nodes.record(noticedMs, [{ ...node('a1'), spec: { taints }, status: {} }, node('b1')], hits)
+  nodes.record(noticedMs, [{ ...zonedNode('a1'), spec: { taints }, status: {} }, zonedNode('b1')], hits)
   for (const pod of initial) if (pod.spec.nodeName === 'a1') pods.record(noticedMs, unready(pod), false)
   for (const [atMs, pod] of changes) pods.record(atMs, pod, false)
   return { pods, nodes }
@@ -95,13 +95,13 @@ t.test('a replica that never returns has its reason', async t => {
 
 t.test("the scheduler's message becomes the obstacles of the nodes that were left", async t => {
   const messages = {
-    "0/9 nodes are available: 2 Insufficient cpu, 3 node(s) had untolerated taint(s), 4 node(s) didn't match pod topology spread constraints. preemption: 2 No preemption victims found for incoming pod.":
+    "0/9 nodes are available: 2 Insufficient cpu, 3 zonedNode(s) had untolerated taint(s), 4 zonedNode(s) didn't match pod topology spread constraints. preemption: 2 No preemption victims found for incoming pod.":
       'its topology spread or a lack of cpu rules out every node',
-    "0/2 nodes are available: 2 Insufficient cpu. preemption: 0/2 nodes are available: 2 node(s) didn't match pod topology spread constraints.":
+    "0/2 nodes are available: 2 Insufficient cpu. preemption: 0/2 nodes are available: 2 zonedNode(s) didn't match pod topology spread constraints.":
       'its topology spread rules out every node',
     '0/2 nodes are available: 1 Insufficient example.com/gpu, 1 Insufficient memory.':
       'a lack of example.com/gpu or memory rules out every node',
-    "0/3 nodes are available: 1 node(s) had untolerated taint(s), 2 node(s) didn't match Pod's node affinity/selector.":
+    "0/3 nodes are available: 1 zonedNode(s) had untolerated taint(s), 2 zonedNode(s) didn't match Pod's node affinity/selector.":
       'no node that it may use is left'
   }
   for (const [message, clause] of Object.entries(messages)) t.equal(describeRejection(message), clause)

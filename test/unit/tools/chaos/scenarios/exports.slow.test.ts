@@ -12,7 +12,7 @@ import {
   formatExportJunit
 } from '../../../../../lib/tools/chaos/scenarios/index.js'
 import { testdir } from '../../../../support/testdir.js'
-import { budget, exportOf, node, podsOf, statefulSetOf } from './exported-objects.js'
+import { budget, exportOf, podsOf, statefulSetOf, zonedNode } from '../../exports/exported-objects.js'
 
 const host = { run: async tasks => new Map(tasks.map(task => [task, runSeed(task.seed, task)])), stop: async () => {} }
 
@@ -23,7 +23,7 @@ async function rehearse(cluster, scenarios, { acceptedIds = [], save = undefined
 }
 
 const idsOf = findings => findings.map(({ id }) => id).sort()
-const nodes = [node('a1'), node('b1'), node('c1')]
+const nodes = [zonedNode('a1'), zonedNode('b1'), zonedNode('c1')]
 const db = podsOf('db', ['a1', 'b1'], { kind: 'StatefulSet' })
 const topologySpreadConstraints = [
   {
@@ -144,7 +144,7 @@ t.test('an export without budgets gets no verdict on drains, unless that is acce
 })
 
 t.test('a scenario that cannot run on an export is rejected', async t => {
-  const cluster = exportOf([node('a1'), ...podsOf('web', ['a1'])])
+  const cluster = exportOf([zonedNode('a1'), ...podsOf('web', ['a1'])])
   await t.rejects(rehearse(cluster, ['rollout']), /rollout does not run on an export: choose from zone-dies/)
   await t.rejects(rehearse(cluster, ['zone-dies']), /needs nodes in several zones/)
   await t.rejects(rehearse(exportOf(nodes), undefined), /has Nodes, but no workloads/)
