@@ -164,25 +164,35 @@ function checkLines({ variants }: StudyReport, hasOtherResults: boolean, wrap: W
   })
 }
 
+const extremeWords = {
+  ms: { min: 'Fastest', max: 'Slowest', both: 'Fastest and slowest' },
+  count: { min: 'Lowest', max: 'Highest', both: 'Lowest and highest' }
+}
+
 function extremeLines(measures: readonly Plotted[], wrap: Wrap): string[] {
   const isBrief = measures.reduce((sum, { rows }) => sum + 2 * rows.length, 0) > extremesMax
   const lines = measures.flatMap(({ name, unit, rows }) =>
-    (isBrief ? [rows] : rows.map(row => [row])).flatMap(group =>
-      (['min', 'max'] as const).flatMap(statistic => {
+    (isBrief ? [rows] : rows.map(row => [row])).flatMap(group => {
+      const linesOf = (statistic: 'min' | 'max', word: string): string[] => {
         const { variant, distribution } = findExtreme(group, statistic)
-        const { command } = (statistic === 'min' ? distribution.lowest : distribution.highest) ?? {}
-        const word = { ms: { min: 'Fastest', max: 'Slowest' }, count: { min: 'Lowest', max: 'Highest' } }[unit][
-          statistic
-        ]
+        const command = extremeCommandOf(group, statistic)
         const where = labelOf(variant) === '' ? '' : ` with ${labelOf(variant)}`
         const title = `${word} "${name}"${where} (${formatStatistic(distribution, statistic)}):`
         return command === undefined ? [] : [...wrap(title), ...commandLines(command)]
-      })
-    )
+      }
+      const { min, max, both } = extremeWords[unit]
+      if (extremeCommandOf(group, 'min') === extremeCommandOf(group, 'max')) return linesOf('min', both)
+      return [...linesOf('min', min), ...linesOf('max', max)]
+    })
   )
   return isBrief && lines.length > 0
     ? [...lines, "--html and -o json have such commands for each variant's extremes."]
     : lines
+}
+
+function extremeCommandOf(rows: Plotted['rows'], statistic: 'min' | 'max'): string | undefined {
+  const { distribution } = findExtreme(rows, statistic)
+  return (statistic === 'min' ? distribution.lowest : distribution.highest)?.command
 }
 
 function findExtreme(rows: Plotted['rows'], statistic: 'min' | 'max'): Plotted['rows'][number] {

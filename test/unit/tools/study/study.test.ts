@@ -138,6 +138,13 @@ t.test('the report counts and shows a timeout, in whichever order the runs finis
   )
 })
 
+t.test('a run that is both extremes has its command printed once', async t => {
+  const extremesOf = values =>
+    reportLines(reportOf(values), 200).flatMap(line => /^(Fastest.*?|Slowest) "|open \d/.exec(line)?.[0] ?? [])
+  t.strictSame(extremesOf([10]), ['Fastest and slowest "', 'open 1'])
+  t.strictSame(extremesOf([10, 20]), ['Fastest "', 'open 1', 'Slowest "', 'open 2'])
+})
+
 t.test("users' text stays text in the terminal, in CSV and in the page", async t => {
   const report = reportOf([30, null])
   t.notMatch(reportLines(report, 80).join('\n'), '\u001b')
