@@ -240,3 +240,38 @@ t.test('a running pod gets no warning while its kubelet waits for the API', asyn
     []
   )
 })
+
+function startWith(others: readonly object[]) {
+  const host = new SimulatedHost({ cluster: { stores: 1 }, export: exportOf(others) }, { cast, seed: 1 })
+  host.start()
+  host.cluster.world.run(host.nowMs() + 60_000)
+  const events = host.storedObjects('events').value.filter(({ reason }) => reason === 'InvalidAnnotation')
+  return { host, warnings: events.map(({ type, count, message }) => `${type} ${count} ${message}`) }
+}
+
+t.test('a node warns once about an unknown condition in stuck-pressure, and reports the known ones', async t => {
+  const annotated = node(first)
+  annotated.metadata.annotations = { 'kabuki.dev/stuck-pressure': 'DiskPresure, PIDPressure' }
+  const { host, warnings } = startWith([annotated])
+  t.equal(conditionOf(host.storedObjects('minions').value[0], 'PIDPressure').status, 'True')
+  t.equal(warnings.length, 1)
+  t.match(warnings[0], /^Warning 1 .*stuck-pressure names "DiskPresure": write MemoryPressure, DiskPressure/)
+})
+
+t.test('stuck-claim takes true or false, and any other value gets a warning', async t => {
+  const claims = ['true', 'false', 'maybe'].map(value => ({
+    ...unprovisioned,
+    metadata: {
+      name: value,
+      namespace: 'shop',
+      annotations: { ...unprovisioned.metadata.annotations, 'kabuki.dev/stuck-claim': value }
+    }
+  }))
+  const { host, warnings } = startWith([node(first), objects.find(({ kind }) => kind === 'StorageClass'), ...claims])
+  t.strictSame(
+    host.storedObjects('persistentvolumes').value.map(({ spec }) => spec.claimRef.name),
+    ['false']
+  )
+  t.equal(warnings.length, 1)
+  t.match(warnings[0], /^Warning .*stuck-claim is "maybe": write true or false/)
+})

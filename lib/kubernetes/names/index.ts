@@ -297,7 +297,7 @@ export {
 
 /** The provisioner of the StorageClass `faulty`. */
 export const faultyProvisioner = 'kabuki.dev/faulty'
-/** `cloud-disk-controller` provisions no volume for a claim with this annotation. */
+/** `cloud-disk-controller` provisions no volume for a claim on which this is `true`. */
 export const stuckClaimAnnotation = 'kabuki.dev/stuck-claim'
 /** It lists the conditions that a node's kubelet reports without evicting any pod, such as `DiskPressure`. */
 export const stuckPressureAnnotation = 'kabuki.dev/stuck-pressure'

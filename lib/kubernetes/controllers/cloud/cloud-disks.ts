@@ -5,7 +5,7 @@
 // share.
 
 import { delay, type Flow } from '../../../runtime/actor/index.js'
-import { type Informer, resources } from '../../client/index.js'
+import { type EventRecorder, type Informer, resources } from '../../client/index.js'
 import type {
   CSIDriver,
   Node,
@@ -15,7 +15,7 @@ import type {
   VolumeAttachment
 } from '../../kinds/index.js'
 import { stuckClaimAnnotation } from '../../names/index.js'
-import { rule } from '../../roles/index.js'
+import { events, rule } from '../../roles/index.js'
 import { classNameOf, isFileShareDriver, volumeAnnotations } from '../../volumes/index.js'
 import {
   type ControllerDefinition,
@@ -32,7 +32,8 @@ export const cloudDiskController: ControllerDefinition = {
     rule('list watch create', 'core', 'persistentvolumes'),
     rule('list watch', 'storage.k8s.io', 'storageclasses volumeattachments'),
     rule('list watch create', 'storage.k8s.io', 'csidrivers'),
-    rule('patch', 'storage.k8s.io', 'volumeattachments/status')
+    rule('patch', 'storage.k8s.io', 'volumeattachments/status'),
+    events
   ],
   startTriggers: [{ resource: resources.persistentVolumeClaims }, { resource: resources.persistentVolumes }],
   alsoStarts: [],
@@ -47,19 +48,21 @@ const zoneLabel = 'topology.kubernetes.io/zone'
 
 class CloudDiskController {
   readonly #scope: ControllerScope
+  readonly #recorder: EventRecorder
   readonly #nodes: Informer<Node>
   readonly #classes: Informer<StorageClass>
   readonly #drivers: Informer<CSIDriver>
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
+    this.#recorder = scope.recorder('cloud-disk-controller')
     this.#nodes = scope.informer({ resource: resources.nodes })
     this.#classes = scope.informer({ resource: resources.storageClasses })
     this.#drivers = scope.informer({ resource: resources.csiDrivers })
     scope.reconcileEach<PersistentVolumeClaim>({
       resource: resources.persistentVolumeClaims,
       filter: ({ metadata: { annotations = {} }, spec }) =>
-        !spec.volumeName && volumeAnnotations.provisioner in annotations && !(stuckClaimAnnotation in annotations),
+        !spec.volumeName && volumeAnnotations.provisioner in annotations,
       reconcile: claim => this.#provision(claim)
     })
     scope.reconcileEach<PersistentVolume>({
@@ -75,6 +78,12 @@ class CloudDiskController {
   }
 
   *#provision(claim: PersistentVolumeClaim): Flow<ReconcileResult> {
+    const stuck = claim.metadata.annotations?.[stuckClaimAnnotation] ?? 'false'
+    if (stuck !== 'true' && stuck !== 'false') {
+      const message = `annotation ${stuckClaimAnnotation} is ${JSON.stringify(stuck)}: write true or false`
+      this.#recorder.event(claim, 'Warning', 'InvalidAnnotation', message)
+    }
+    if (stuck !== 'false') return 'done'
     const storageClass = this.#classes.store.get(classNameOf(claim))
     if (storageClass === undefined) return 'retry'
     const volume = buildVolume(claim, storageClass, this.#nodeOf(claim)?.metadata.labels ?? {})

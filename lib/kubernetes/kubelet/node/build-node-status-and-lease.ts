@@ -201,9 +201,16 @@ const pressureTable: readonly (readonly [type: NodeProblem, healthy: ConditionTe
 
 const ownedConditionTypes: readonly string[] = [...pressureTable.map(([type]) => type), 'Ready']
 
-export function stuckPressuresOf({ metadata }: Node): NodeProblem[] {
-  const listed = metadata.annotations?.[stuckPressureAnnotation]?.split(',') ?? []
-  return pressureTable.map(([type]) => type).filter(type => listed.includes(type))
+/** `warning` is set if the annotation names something that is no pressure. */
+export function stuckPressuresOf({ metadata }: Node): { pressures: NodeProblem[]; warning: string | undefined } {
+  const listed: readonly string[] = metadata.annotations?.[stuckPressureAnnotation]?.match(/[^,\s]+/g) ?? []
+  const known = pressureTable.map(([type]) => type)
+  const unknown = listed.find(name => !known.some(type => type === name))
+  const advice = `write ${known.join(', ')} or several of them`
+  return {
+    pressures: known.filter(type => listed.includes(type)),
+    warning: unknown && `annotation ${stuckPressureAnnotation} names ${JSON.stringify(unknown)}: ${advice}`
+  }
 }
 
 function readyText(problems: readonly ReportedProblem[]): ConditionText {

@@ -128,6 +128,7 @@ export class NodeAgent {
   #resumedAtMs = Number.NEGATIVE_INFINITY // When the last pause ended, on the monotonic clock.
   #bootId: string
   #isUnschedulable = false
+  #annotationWarning: string | undefined // It is recorded only when it changes.
   #isChecking = false
   #flows: FlowHandle[] = []
 
@@ -243,7 +244,11 @@ export class NodeAgent {
   *#report(node: Node, force = false): Flow<'done' | 'refused'> {
     const { facts, statusReportMs, pressure, runtimeHealth } = this.#options
     const nowMs = this.#ctx.clusterMs
-    const problems = [...pressure.problems(nowMs), ...stuckPressuresOf(node)]
+    const { pressures, warning } = stuckPressuresOf(node)
+    if (warning !== undefined && warning !== this.#annotationWarning)
+      this.#recordEvent('InvalidAnnotation', warning, 'Warning')
+    this.#annotationWarning = warning
+    const problems = [...pressure.problems(nowMs), ...pressures]
     const runtimeCauses = runtimeHealth.outageCauses()
     const reported: readonly ReportedProblem[] =
       runtimeCauses.length > 0 ? [...problems, 'runtime', ...runtimeHealth.relistProblems()] : problems
