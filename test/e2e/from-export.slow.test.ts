@@ -1,6 +1,7 @@
 // A cluster on threads starts from an export, and keeps its nodes at the next start.
 
 import { globSync, readFileSync } from 'node:fs'
+import { setTimeout } from 'node:timers/promises'
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
 import { testdir } from '../support/testdir.js'
@@ -44,4 +45,13 @@ t.test('pods run as in the export, and its values reach no file', async t => {
     files.filter(entry => readFileSync(`${entry.parentPath}/${entry.name}`).includes(secret)),
     []
   )
+})
+
+t.test('the metrics API shows the usage that a table gives', async t => {
+  const folder = testdir(t, { 'prod.json': JSON.stringify(listOf(objects)), 'top.txt': 'shop web-a 119m 64Mi\n' })
+  await using cluster = await startCluster({ from: [`${folder}/prod.json`, `${folder}/top.txt`] })
+  const list = async () => (await cluster.client.request('GET', '/apis/metrics.k8s.io/v1beta1/pods')).items
+  while ((await list()).length === 0) await setTimeout(100)
+  const [{ containers }] = await list()
+  t.strictSame(containers[0].usage, { cpu: '119m', memory: '64Mi' })
 })

@@ -1,13 +1,16 @@
 // Reads the export that `--from` names.
 
 import type { ClusterOptions } from '../../../lib/hosts/threads/index.js'
+import { writeError } from '../../output.js'
 
 const loadExports = () => import('../../../lib/tools/exports/node/index.js')
 
 export async function withExport(options: ClusterOptions, sources: readonly string[]): Promise<ClusterOptions> {
   await requireNoConflict(options)
-  const { readExport } = await loadExports()
-  return { ...options, export: readExport(sources) }
+  const { describeUsage, readExport } = await loadExports()
+  const cluster = readExport(sources)
+  if (cluster.usage !== undefined) writeError(`${describeUsage(cluster.usage)}\n`)
+  return { ...options, export: cluster }
 }
 
 export async function requireNoConflict(options: ClusterOptions): Promise<void> {

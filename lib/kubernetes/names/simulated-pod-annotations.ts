@@ -13,3 +13,6 @@ export const startDelayAnnotation = 'kabuki.dev/start-delay'
 export const stuckContainersAnnotation = 'kabuki.dev/stuck-containers'
 /** A stuck container with this reason starts, and exits at once. */
 export const crashLoopReason = 'CrashLoopBackOff'
+/** These set the usage of every container of the pod, such as `250m`, or of each one, such as `app=250m,proxy=10m`. */
+export const cpuUsageAnnotation = 'kabuki.dev/cpu-usage'
+export const memoryUsageAnnotation = 'kabuki.dev/memory-usage'

@@ -1,14 +1,16 @@
-// Parses what `kubectl get` and `kubectl cluster-info dump` print, as YAML or JSON. An error never quotes the text,
-// which may hold secrets.
+// Parses what `kubectl get` and `kubectl cluster-info dump` print, as YAML or JSON, and what `kubectl top pods` prints.
+// An error never quotes the text, which may hold secrets.
 
 import { isMap } from '../../kubernetes/object/index.js'
 import { iterateNonEmptyDocuments, type ListItemListener, valueOfNode } from '../../kubernetes/yaml/index.js'
 import { errorAt, type Manifest, toManifests } from '../manifests/index.js'
+import { isUsageTable, parseUsageTable, type UsageTable } from './usage-table.js'
 
 export interface ParsedExport {
   readonly manifests: readonly Manifest[]
   /** The kinds of lists such as a PodList. An empty one shows that the cluster has no such object. */
   readonly listedKinds: readonly string[]
+  readonly usageTables?: readonly UsageTable[]
 }
 
 interface Document {
@@ -22,6 +24,7 @@ const jsonStart = /^\s*(\[\s*)?\{\s*"/
 const betweenJsonObjects = /(?<=\})(?=\s*\n\{)/
 
 export function parseExport(input: string, file: string): ParsedExport {
+  if (isUsageTable(input)) return { manifests: [], listedKinds: [], usageTables: [parseUsageTable(input, file)] }
   const text = input.replace(logsPattern, logs => logs.replace(/[^\n]+/g, ''))
   const documents = jsonStart.test(text) ? parseJsonDocuments(text, file) : parseYamlDocuments(text, file)
   for (const { value, line } of documents)

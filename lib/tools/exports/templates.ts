@@ -92,12 +92,3 @@ function withoutHash({ spec }: ReplicaSet): ReplicaSet['spec']['template'] {
   delete template.metadata?.labels?.['pod-template-hash']
   return template
 }
-
-/** Simulated pods use no CPU, so an autoscaler would remove those that the real load needed. */
-export function holdAutoscalers(objects: ObjectSet): void {
-  for (const { metadata, spec } of objects.list('HorizontalPodAutoscaler')) {
-    const target = objects.get(spec.scaleTargetRef.kind, metadata.namespace, spec.scaleTargetRef.name)
-    const { replicas = 0 } = (target as Partial<ReplicaSet> | undefined)?.spec ?? {}
-    spec.minReplicas = Math.max(spec.minReplicas ?? 1, Math.min(replicas, spec.maxReplicas))
-  }
-}

@@ -5,6 +5,7 @@ import type { Kind, Service } from '../../kubernetes/kinds/index.js'
 import { type ApiObject, controllerOf, formatTime, type Schemas } from '../../kubernetes/object/index.js'
 import { firstNames } from '../../runtime/std/index.js'
 import { errorAt, type Manifest, requireName } from '../manifests/index.js'
+import { holdAutoscalers } from './autoscalers.js'
 import type { ClusterExport, ObjectName } from './cluster-export.js'
 import { ObjectDecoder } from './decoder.js'
 import { exportTimeMs } from './export-time.js'
@@ -16,10 +17,11 @@ import { fillOwners } from './owners.js'
 import type { ParsedExport } from './parser.js'
 import { isActive } from './pod-specs.js'
 import { keepPodStates } from './pod-states.js'
+import { applyUsage } from './pod-usage.js'
 import { findPodWebhooks } from './pod-webhooks.js'
 import { keepStartTimes } from './start-times.js'
 import { keepStuckObjects } from './stuck-objects.js'
-import { holdAutoscalers, matchDeploymentsToReplicaSets, matchTemplatesToPods } from './templates.js'
+import { matchDeploymentsToReplicaSets, matchTemplatesToPods } from './templates.js'
 import { fillVolumes } from './volumes.js'
 
 export type SchemaLoader = (version: KubernetesVersion) => Schemas
@@ -50,10 +52,17 @@ const builtInObjects = new Set([
 ])
 
 /** It takes the objects over, and changes them. It throws if they are no cluster, or if one is invalid. */
-export function toClusterExport({ manifests, listedKinds }: ParsedExport, loadSchemas: SchemaLoader): ClusterExport {
+export function toClusterExport(parsed: ParsedExport, loadSchemas: SchemaLoader): ClusterExport {
+  const { manifests, listedKinds, usageTables = [] } = parsed
   const given = manifests.map(manifest => requireName(manifest).object)
   requireSize(given)
   const nodes = given.filter(({ kind }) => kind === 'Node')
+  const [firstTable] = usageTables
+  if (firstTable !== undefined && nodes.length === 0)
+    throw errorAt(
+      firstTable,
+      'the output of `kubectl top` needs an export beside it: add that of `kubectl get nodes,all -A -o yaml`'
+    )
   const kubernetesVersion = nearestVersion(nodes.map(({ status }) => status?.nodeInfo?.kubeletVersion))
   const takenAtMs = exportTimeMs(given)
   const decoder = new ObjectDecoder({ kubernetesVersion }, loadSchemas(kubernetesVersion))
@@ -66,6 +75,8 @@ export function toClusterExport({ manifests, listedKinds }: ParsedExport, loadSc
   }
   leftOut.push(...dropPodsWithoutNode(objects).map(nameOf))
   complete(objects, decoder, takenAtMs)
+  const usage = applyUsage(objects, usageTables)
+  holdAutoscalers(objects, usage.pods)
   for (const { metadata } of objects.all()) metadata.creationTimestamp ??= formatTime(takenAtMs)
   return {
     kubernetesVersion,
@@ -75,7 +86,8 @@ export function toClusterExport({ manifests, listedKinds }: ParsedExport, loadSc
     kinds: [...new Set([...given.map(({ kind }) => kind), ...listedKinds])].sort(),
     filled: objects.filled.map(nameOf),
     leftOut,
-    podWebhooks: findPodWebhooks(given)
+    podWebhooks: findPodWebhooks(given),
+    ...(usageTables.length > 0 && { usage: usage.counts })
   }
 }
 
@@ -89,7 +101,6 @@ function complete(objects: ObjectSet, decoder: ObjectDecoder, takenAtMs: number)
   fillVolumes(objects)
   for (const object of objects.filled) decoder.kindOf(object)?.defaults(object)
   matchDeploymentsToReplicaSets(objects)
-  holdAutoscalers(objects)
 }
 
 const isRestored = ({ kind }: Kind, { metadata: { namespace = 'default', name } }: ApiObject): boolean =>

@@ -1,8 +1,8 @@
 // Reads an export from files, folders and pipes. The folder of `kubectl cluster-info dump` has a subfolder for each
-// namespace.
+// namespace. In a folder, the output of `kubectl top pods` is known by its text, whatever its name.
 
-import { existsSync, statSync } from 'node:fs'
-import { resolve } from 'node:path'
+import { existsSync, readdirSync, statSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import { readResource } from '../../../io/resources/node/port.js'
 import { versionedResourceName } from '../../../kubernetes/feature-gates/index.js'
 import { parseSchemas } from '../../../kubernetes/object/index.js'
@@ -16,7 +16,14 @@ import {
   readText,
   subfoldersOf
 } from '../../manifests/node/index.js'
-import { type ClusterExport, type ParsedExport, parseExport, type SchemaLoader, toClusterExport } from '../index.js'
+import {
+  type ClusterExport,
+  isUsageTable,
+  type ParsedExport,
+  parseExport,
+  type SchemaLoader,
+  toClusterExport
+} from '../index.js'
 
 interface ExportFile {
   readonly name: string
@@ -26,6 +33,10 @@ interface ExportFile {
 /** This is what kubectl prints as JSON for about 20,000 pods. */
 const limit = { bytesMax: 400 << 20, subject: 'an export' }
 const folderDepthMax = 2
+/** No larger file in a folder is searched for a table. This is enough for 20,000 pods with five containers each. */
+const tableBytesMax = 16 << 20
+/** A dump has the output of containers in `logs.txt`. */
+const neverTable = /^\.|^logs\.txt$|\.(ya?ml|json)$/i
 const mentionsNode = /kind['"]?: *['"]?Node(List)?\b/
 const hasList = /^items:|^ *"items":/m
 const archivePattern = /\.(gz|tgz|xz|zst|bz2|zip|tar)$/i
@@ -44,13 +55,15 @@ export function readExport(sources: readonly string[]): ClusterExport {
   return remember(sources, () => toClusterExport(parseFiles(readFiles(sources)), loadSchemas))
 }
 
-/** Whether the sources have a Node, and so are neither manifests nor an experiment. It throws for a damaged export. */
+/**
+ * Whether the sources have a Node or name a table of usage, and so are neither manifests nor an experiment. It throws
+ * for a damaged export.
+ */
 export function isExport(sources: readonly string[]): boolean {
   if (!sources.every(isPlain)) return false
-  const candidates = sources
-    .flatMap(firstPathsIn)
-    .map(tryRead)
-    .filter(text => mentionsNode.test(text))
+  const texts = sources.flatMap(firstPathsIn).map(tryRead)
+  if (texts.some(isUsageTable)) return true
+  const candidates = texts.filter(text => mentionsNode.test(text))
   if (candidates.length === 0) return false
   let parsed: ParsedExport
   try {
@@ -83,7 +96,7 @@ function tryRead(path: string): string {
 
 /** A large export takes many seconds to read, and one command asks for it several times. */
 function remember(sources: readonly string[], read: () => ClusterExport): ClusterExport {
-  const versions = pathsIn(sources, folderDepthMax).map(path => [resolve(path), path === '-' || statSync(path).mtimeMs])
+  const versions = allPathsIn(sources).map(path => [resolve(path), path === '-' || statSync(path).mtimeMs])
   const key = JSON.stringify(versions)
   if (lastRead?.key !== key) lastRead = { key, value: read() }
   return lastRead.value
@@ -94,8 +107,11 @@ const isPlain = (source: string): boolean =>
 
 function readFiles(sources: readonly string[]): ExportFile[] {
   let length = 0
-  return pathsIn(sources, folderDepthMax).map(path => {
+  return allPathsIn(sources).map(path => {
     const text = readText(path, limit)
+    // A command that fails, as `kubectl top` does without a metrics server, leaves an empty file.
+    if (sources.includes(path) && !/\S/.test(text))
+      throw new Error(`${describeSource(path)} is empty: run the command that wrote it again, or leave it out`)
     length += text.length
     if (length > limit.bytesMax)
       throw new Error(
@@ -107,11 +123,30 @@ function readFiles(sources: readonly string[]): ExportFile[] {
 
 function parseFiles(files: readonly ExportFile[]): ParsedExport {
   const parsed = files.map(({ name, text }) => parseExport(text, name))
-  return { manifests: parsed.flatMap(each => each.manifests), listedKinds: parsed.flatMap(each => each.listedKinds) }
+  return {
+    manifests: parsed.flatMap(each => each.manifests),
+    listedKinds: parsed.flatMap(each => each.listedKinds),
+    usageTables: parsed.flatMap(each => each.usageTables ?? [])
+  }
 }
 
-const pathsIn = (sources: readonly string[], depthLeft: number): string[] =>
+const allPathsIn = (sources: readonly string[]): string[] =>
+  pathsIn(sources, folderDepthMax, folder => [...manifestPathsIn(folder), ...tablePathsIn(folder)])
+
+const tablePathsIn = (folder: string): string[] =>
+  readdirSync(folder)
+    .filter(name => !neverTable.test(name))
+    .sort()
+    .map(name => join(folder, name))
+    .filter(path => isSmallFile(path) && isUsageTable(tryRead(path)))
+
+function isSmallFile(path: string): boolean {
+  const stats = statSync(path, { throwIfNoEntry: false })
+  return stats?.isFile() === true && stats.size <= tableBytesMax
+}
+
+const pathsIn = (sources: readonly string[], depthLeft: number, filesIn = manifestPathsIn): string[] =>
   sources.flatMap(source => {
     if (!isFolder(source)) return source
-    return [...manifestPathsIn(source), ...(depthLeft > 0 ? pathsIn(subfoldersOf(source), depthLeft - 1) : [])]
+    return [...filesIn(source), ...(depthLeft > 0 ? pathsIn(subfoldersOf(source), depthLeft - 1, filesIn) : [])]
   })

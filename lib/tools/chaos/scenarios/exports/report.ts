@@ -1,7 +1,7 @@
 // Combines the runs on an export into one report, as `-o json` prints it.
 
 import { firstNames, formatCount } from '../../../../runtime/std/index.js'
-import type { ClusterExport } from '../../../exports/index.js'
+import { type ClusterExport, describeUsage } from '../../../exports/index.js'
 import {
   type Finding,
   findingId,
@@ -31,7 +31,7 @@ export interface ExportRunResult extends Pick<ExportRun, 'scenario' | 'name' | '
 }
 
 export interface ExportReport extends Judgement {
-  /** A sentence about the cluster's size. This is absent if the export could not be read. */
+  /** This describes the cluster's size. This is absent if the export could not be read. */
   readonly cluster?: string
   readonly runs: readonly ExportRunResult[]
   /** There is one for each gap that withheld an answer, unless the user has accepted it. */
@@ -146,11 +146,12 @@ function describeUntested(untested: readonly Finding[]): string {
   return `gaps of the export withhold answers (${firstNames(ids, listedIdsMax)}). To pass without them, use --write-accept FILE, and then --accept FILE`
 }
 
-function describeCluster({ nodes, objects, kubernetesVersion }: ClusterExport): string {
+function describeCluster({ nodes, objects, kubernetesVersion, usage }: ClusterExport): string {
   const pools = formatCount(new Set(nodes.map(({ pool }) => pool)).size, 'pool')
   const zones = formatCount(new Set(nodes.map(({ zone }) => zone)).size, 'zone')
   const pods = formatCount(objects.filter(({ kind }) => kind === 'Pod').length, 'pod')
-  return `The export has ${formatCount(nodes.length, 'node')} in ${pools} and ${zones}, and ${pods} (Kubernetes ${kubernetesVersion}).`
+  const size = `The export has ${formatCount(nodes.length, 'node')} in ${pools} and ${zones}, and ${pods} (Kubernetes ${kubernetesVersion}).`
+  return usage === undefined ? size : `${size} ${describeUsage(usage)}`
 }
 
 function accountForWorkloads(outcome: ExportOutcome, runs: readonly ExportRunResult[]): AccountedObject[] {
