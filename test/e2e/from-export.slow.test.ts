@@ -53,5 +53,5 @@ t.test('the metrics API shows the usage that a table gives', async t => {
   const list = async () => (await cluster.client.request('GET', '/apis/metrics.k8s.io/v1beta1/pods')).items
   while ((await list()).length === 0) await setTimeout(100)
   const [{ containers }] = await list()
-  t.strictSame(containers[0].usage, { cpu: '119m', memory: '64Mi' })
+  t.strictSame(containers[0].usage, { cpu: '119000000n', memory: '65536Ki' })
 })

@@ -7,9 +7,9 @@ const loadExports = () => import('../../../lib/tools/exports/node/index.js')
 
 export async function withExport(options: ClusterOptions, sources: readonly string[]): Promise<ClusterOptions> {
   await requireNoConflict(options)
-  const { describeUsage, readExport } = await loadExports()
+  const { readExport } = await loadExports()
   const cluster = readExport(sources)
-  if (cluster.usage !== undefined) writeError(`${describeUsage(cluster.usage)}\n`)
+  if (cluster.usageSummary !== undefined) writeError(`${cluster.usageSummary}\n`)
   return { ...options, export: cluster }
 }
 

@@ -20,16 +20,8 @@ export interface ClusterExport {
   /** The objects of kinds that are not restored, such as webhook configurations and custom resources. */
   readonly leftOut: readonly ObjectName[]
   readonly podWebhooks: readonly PodWebhook[]
-  /** This is present if the input has the output of `kubectl top pods`. */
-  readonly usage?: UsageCounts
-}
-
-export interface UsageCounts {
-  readonly podsWithRow: number
-  /** Only running pods count, because no others can have a row. */
-  readonly podsWithoutRow: number
-  /** The rows whose pod or container the export lacks. */
-  readonly unmatchedRows: number
+  /** If the input has the output of `kubectl top pods`, this says how much of it has matched. */
+  readonly usageSummary?: string
 }
 
 /** A webhook that is left out, and that rejects new pods while its Service has no endpoint. */

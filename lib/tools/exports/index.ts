@@ -4,7 +4,6 @@
 export type { ClusterExport } from './cluster-export.js'
 export { findOptionConflict } from './option-conflicts.js'
 export { type ParsedExport, parseExport } from './parser.js'
-export { describeUsage } from './pod-usage.js'
 export { restoreExport } from './restore/restore.js'
 export { type SchemaLoader, toClusterExport } from './to-cluster-export.js'
 export { isUsageTable } from './usage-table.js'

@@ -6,16 +6,23 @@ import { cpuUsageAnnotation, memoryUsageAnnotation } from '../../kubernetes/name
 import { milliValue, quantity, unitValue } from '../../kubernetes/object/index.js'
 import { firstNames, formatCount } from '../../runtime/std/index.js'
 import { errorAt } from '../manifests/index.js'
-import type { UsageCounts } from './cluster-export.js'
 import type { ObjectSet } from './object-set.js'
 import { annotate, containersIn, isActive, isFinished } from './pod-specs.js'
 import { splitUsage } from './usage-shares.js'
 import { type UsageRow, type UsageTable, usageCommand } from './usage-table.js'
 
 export interface AppliedUsage {
-  readonly counts: UsageCounts
+  readonly summary: string
   /** The pods that have a row. */
   readonly pods: ReadonlySet<Pod>
+}
+
+interface UsageCounts {
+  readonly podsWithRow: number
+  /** Only running pods count, because no others can have a row. */
+  readonly podsWithoutRow: number
+  /** The rows whose pod or container the lacks. */
+  readonly unmatchedRows: number
 }
 
 interface Match {
@@ -65,10 +72,10 @@ export function applyUsage(objects: ObjectSet, tables: readonly UsageTable[]): A
     podsWithoutRow: running.filter(pod => !rowsByPod.has(pod)).length,
     unmatchedRows: tables.reduce((sum, { rows }) => sum + rows.length, 0) - matches.length
   }
-  return { counts, pods: new Set(rowsByPod.keys()) }
+  return { summary: describeUsage(counts), pods: new Set(rowsByPod.keys()) }
 }
 
-export function describeUsage({ podsWithRow, podsWithoutRow, unmatchedRows }: UsageCounts): string {
+function describeUsage({ podsWithRow, podsWithoutRow, unmatchedRows }: UsageCounts): string {
   const exceptions = [
     ...(podsWithoutRow === 0 ? [] : [`has no row for ${formatCount(podsWithoutRow, 'running pod')}`]),
     ...(unmatchedRows === 0 ? [] : [`has ${formatCount(unmatchedRows, 'row')} without a match`])

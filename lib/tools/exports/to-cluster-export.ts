@@ -87,7 +87,7 @@ export function toClusterExport(parsed: ParsedExport, loadSchemas: SchemaLoader)
     filled: objects.filled.map(nameOf),
     leftOut,
     podWebhooks: findPodWebhooks(given),
-    ...(usageTables.length > 0 && { usage: usage.counts })
+    ...(usageTables.length > 0 && { usageSummary: usage.summary })
   }
 }
 

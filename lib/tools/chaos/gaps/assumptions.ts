@@ -5,7 +5,7 @@ import type { ClusterExport } from '../../exports/index.js'
 
 const listedNamesMax = 4
 
-export function describeAssumptions({ objects, kinds, usage }: ClusterExport): string[] {
+export function describeAssumptions({ objects, kinds, usageSummary }: ClusterExport): string[] {
   const pods = objects.filter(({ kind }) => kind === 'Pod')
   const namespaces = [...new Set(pods.map(({ metadata }) => String(metadata.namespace)))].sort()
   const hasWebhooks = kinds.some(kind => kind.endsWith('WebhookConfiguration'))
@@ -14,7 +14,9 @@ export function describeAssumptions({ objects, kinds, usage }: ClusterExport): s
     'A drained node returns at once.',
     'The scheduler and the controllers have their default settings.',
     'A pod becomes Ready whether or not others are, such as its database, DNS or a storage driver.',
-    ...(usage === undefined ? [] : ['The usage of a lost pod moves neither to its replacement nor to other pods.']),
+    ...(usageSummary === undefined
+      ? []
+      : ['The usage of a lost pod moves neither to its replacement nor to other pods.']),
     ...(hasWebhooks ? [] : ['No webhook rejects a new pod. To check that, export the webhook configurations.']),
     ...(kinds.includes('ResourceQuota') ? [] : ['No quota limits a namespace.']),
     ...(pods.length === 0 ? [] : [`Only the pods of ${firstNames(namespaces, listedNamesMax)} take room on the nodes.`])

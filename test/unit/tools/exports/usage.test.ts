@@ -1,7 +1,7 @@
 // The output of `kubectl top pods` sets the usage of an export's pods.
 
 import t from 'tap'
-import { describeUsage, parseExport, toClusterExport } from '../../../../lib/tools/exports/index.js'
+import { parseExport, toClusterExport } from '../../../../lib/tools/exports/index.js'
 import { isExport, loadSchemas, readExport } from '../../../../lib/tools/exports/node/index.js'
 import { splitUsage } from '../../../../lib/tools/exports/usage-shares.js'
 import { testdir } from '../../../support/testdir.js'
@@ -63,7 +63,11 @@ t.test('every table that kubectl prints gives the same usage', async t => {
     }
     for (const [variant, lines] of Object.entries(tables)) {
       const cluster = read(`${lines.join('\n')}\n`)
-      t.strictSame([...usageOf(cluster, 'web-a'), cluster.usage.unmatchedRows], [...expected, 0], `${flags} ${variant}`)
+      t.strictSame(
+        [...usageOf(cluster, 'web-a'), cluster.usageSummary.includes('match')],
+        [...expected, false],
+        `${flags} ${variant}`
+      )
     }
   }
 })
@@ -76,7 +80,7 @@ t.test('only the pods get the usage, and the summary counts what did not match',
     ['web-a']
   )
   t.equal(
-    describeUsage(cluster.usage),
+    cluster.usageSummary,
     'The output of kubectl top sets the usage of 1 pod. It has no row for 1 running pod, and has 2 rows without a match.'
   )
 })
@@ -120,7 +124,7 @@ t.test('a table that cannot be used gets an error that quotes none of it', async
   ]
   for (const [table, message, others] of cases)
     t.notMatch(t.throws(() => read(table, others), message, String(message)).message, secret)
-  t.equal(read('shop web-a 200m 100Mi', [twin]).usage.podsWithRow, 1, 'a namespace tells the pods apart')
+  t.match(read('shop web-a 200m 100Mi', [twin]).usageSummary, /usage of 1 pod/, 'a namespace tells the pods apart')
 })
 
 t.test('a table is one more file of an export, also in a folder', async t => {

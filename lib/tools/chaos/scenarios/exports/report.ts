@@ -1,7 +1,7 @@
 // Combines the runs on an export into one report, as `-o json` prints it.
 
 import { firstNames, formatCount } from '../../../../runtime/std/index.js'
-import { type ClusterExport, describeUsage } from '../../../exports/index.js'
+import type { ClusterExport } from '../../../exports/index.js'
 import {
   type Finding,
   findingId,
@@ -146,12 +146,12 @@ function describeUntested(untested: readonly Finding[]): string {
   return `gaps of the export withhold answers (${firstNames(ids, listedIdsMax)}). To pass without them, use --write-accept FILE, and then --accept FILE`
 }
 
-function describeCluster({ nodes, objects, kubernetesVersion, usage }: ClusterExport): string {
+function describeCluster({ nodes, objects, kubernetesVersion, usageSummary }: ClusterExport): string {
   const pools = formatCount(new Set(nodes.map(({ pool }) => pool)).size, 'pool')
   const zones = formatCount(new Set(nodes.map(({ zone }) => zone)).size, 'zone')
   const pods = formatCount(objects.filter(({ kind }) => kind === 'Pod').length, 'pod')
   const size = `The export has ${formatCount(nodes.length, 'node')} in ${pools} and ${zones}, and ${pods} (Kubernetes ${kubernetesVersion}).`
-  return usage === undefined ? size : `${size} ${describeUsage(usage)}`
+  return usageSummary === undefined ? size : `${size} ${usageSummary}`
 }
 
 function accountForWorkloads(outcome: ExportOutcome, runs: readonly ExportRunResult[]): AccountedObject[] {
