@@ -97,7 +97,7 @@ export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
 
     // Network traffic to the container.
     httpRequest: (_ctx, state, request) => state.handleHttp(request),
-    httpClosed: () => undefined,
+    httpClosed: (_ctx, { requests }, { id }) => requests.cancel(id),
     httpStalled: (ctx, _state, { id }) => ctx.tell(ctx.port(httpPort), 'abort', { ids: [id] }),
     connection: (_ctx, { ports }, { transport, listener }) => ({
       endpoints: ports.hostPortBackends(transport, listener)

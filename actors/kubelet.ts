@@ -5,6 +5,7 @@
 // in lib/kubernetes/kubelet, starting with component-wiring.ts and sync-loop.ts. lib/containers/node-runtimes creates
 // the runtimes.
 
+import type { CpuEvents } from '../lib/containers/cpu/index.js'
 import { createNodeRuntimes, type NodeRuntimesOptions } from '../lib/containers/node-runtimes/index.js'
 import { type ContainerEvents, podDiskPort } from '../lib/containers/runtime/index.js'
 import type { GrpcOwner } from '../lib/io/grpc/index.js'
@@ -33,6 +34,7 @@ export interface KubeletArgs extends KubeletOptions, NodeRuntimesOptions {
 
 export interface KubeletProtocol
   extends ContainerEvents,
+    CpuEvents,
     HttpOwner,
     GrpcOwner,
     FaultInjectable<readonly PodFault[]>,
@@ -46,7 +48,7 @@ export interface KubeletProtocol
   exec(command: ExecQuery): ExecResult
   /** Returns the ID of the container's latest run. */
   findContainer(query: LogQuery): string
-  /** Returns the current resource usage of the node and its pods. */
+  /** Returns the resource usage of the node and its pods, as a metrics server would have it. */
   usage(): NodeUsage
   /** Deletes the files of a volume of the local provisioner, and returns whether they are gone. */
   deleteVolume(volume: { readonly name: string }): boolean
@@ -95,11 +97,14 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
     logs: (ctx, { containerRequests }, query) => containerRequests.streamLogs(query, () => ctx.stream()),
     exec: (_ctx, { containerRequests }, query) => containerRequests.exec(query),
     findContainer: (_ctx, { containerRequests }, query) => containerRequests.findId(query),
-    usage: (_ctx, { measureUsage }) => measureUsage(),
+    usage: (_ctx, { usageCollector }) => usageCollector.collectScraped(),
     deleteVolume: (_ctx, { volumeCleaner }, { name }) => volumeCleaner.deleteFiles(name),
     areImagesSimulated: (_ctx, { workers }, { namespace, name, images }) =>
       images.every(image => workers.find(namespace, name)?.runtime.standInFor(image)?.simulated === true),
     containerExited: (_ctx, { runtimeMonitor }, report) => runtimeMonitor.handleExit(report),
+    containerCalled(_ctx, { runtimes }, { id }) {
+      for (const { cpu } of runtimes.all) cpu?.calledIds.add(id)
+    },
     checkRuntime: (ctx, { runtimeMonitor }) => runtimeMonitor.handleWarning(ctx.from),
     signalIgnored: (_ctx, { workers }, { pod, name }) => workers.get(pod.uid)?.containers.handleIgnoredSignal(name),
     revise(_ctx, state, { images }) {

@@ -4,6 +4,7 @@
 // It spawns a `container` actor for each container, and stores volumes through the shell port. Its protocol and logic
 // are in lib/containers/stand-in: see protocol.ts, machine-containers.ts and machine-volumes.ts.
 
+import { cpuHandlers, type MachineCpu, type OfferReply } from '../lib/containers/cpu/index.js'
 import {
   MachineVolumes,
   type ShimProtocol,
@@ -25,6 +26,7 @@ export interface ShimArgs extends StandInContainersOptions {
 interface ShimState {
   readonly children: StandInContainers
   readonly volumes: MachineVolumes
+  readonly cpu: MachineCpu
 }
 
 export const shim: Actor<ShimProtocol & Revisable<ShimArgs>, ShimArgs, ShimState> = {
@@ -38,7 +40,7 @@ export const shim: Actor<ShimProtocol & Revisable<ShimArgs>, ShimArgs, ShimState
     const children = new StandInContainers(ctx, args, volumes, (address, childArgs, options) =>
       ctx.spawn(address, container, childArgs, options)
     )
-    return { children, volumes }
+    return { children, volumes, cpu: children.cpu }
   },
   on: {
     // The requests of the runtime and the kubelet about containers.
@@ -48,6 +50,14 @@ export const shim: Actor<ShimProtocol & Revisable<ShimArgs>, ShimArgs, ShimState
     setPaused: (_ctx, { children }, { id, isPaused }) => children.setPaused(id, isPaused),
     resumeThread: (_ctx, { children }, { id }) => children.resumeThread(id),
     remove: (_ctx, { children }, { id }) => children.remove(id),
+
+    // Calls and probes wait for the node's cores.
+    ...cpuHandlers,
+    *offerCalls(_ctx, { children }, offer) {
+      const replies: OfferReply[] = []
+      for (const calls of offer.calls) replies.push(yield* children.offerCalls(offer, calls))
+      return replies
+    },
 
     // The kubelet's requests about volumes.
     openVolume: (_ctx, { volumes }, volume) => volumes.open(volume),
@@ -63,6 +73,7 @@ export const shim: Actor<ShimProtocol & Revisable<ShimArgs>, ShimArgs, ShimState
 
     // Messages from the containers.
     exited: (_ctx, { children }, report) => children.handleExit(report),
+    programUses: (_ctx, { cpu }, { id, cores }) => cpu.change(id, { programCores: cores }),
     neighbours(_ctx, { children }, { config, sight: visibility, told: signal }) {
       const processes = children.visibleProcesses(config, visibility)
       return signal === undefined ? processes : children.signalProcess(processes, signal)

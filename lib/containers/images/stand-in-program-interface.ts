@@ -155,8 +155,6 @@ export interface Image {
   readonly env?: Readonly<Record<string, string>>
   readonly cwd?: string
   readonly user?: string // The equivalent of USER in a Dockerfile. Defaults to root.
-  /** The CPU time that one HTTP request would take in the real image. Defaults to 1 ms. */
-  readonly requestCpuMs?: number
   /** Returns the image's files, keyed by absolute path. */
   files?(of: Pick<ProgramContext, 'image' | 'pod'>): ShellFiles
   readonly program: Program

@@ -9,6 +9,7 @@ import {
   type RuntimeListener
 } from '../../kubernetes/kubelet/index.js'
 import { type Context, machineOf } from '../../runtime/actor/index.js'
+import { type CpuService, ShimCpu } from '../cpu/index.js'
 import { findModule, hasExplicitlyMissingTag, imageResolver, type ModuleImage } from '../images/index.js'
 import { type ActorRuntimeOptions, RuncRuntime, runcAddress, runtimeAddress, shimAddress } from '../runtime/index.js'
 import { SimulatedRuntime } from '../simulated/index.js'
@@ -67,6 +68,7 @@ export function createNodeRuntimes(
     onUnresponsive: () => listener.actorFailed({ address: actor, shim, runtime: runtime() })
   })
   const [runtime, shim] = [runtimeAddress(machine), shimAddress(machine)]
+  const cpu = new ShimCpu(ctx, shimAddress<CpuService>(machine))
   const ensureStarted = (): void => {
     startActor(shim)
     startActor(runtime)
@@ -75,6 +77,7 @@ export function createNodeRuntimes(
     const simulated: ContainerRuntime = new SimulatedRuntime(ctx, {
       ...actorOptions(runtime, shim, () => simulated),
       ...(options.hasRuntimeOnDemand && { ensureStarted, isUnused: options.restarts === undefined }),
+      cpu,
       startDelayMs,
       listenAfterMs,
       boot,
@@ -94,6 +97,7 @@ export function createNodeRuntimes(
   const standIn: ContainerRuntime = new StandInRuntime(ctx, {
     ...actorOptions(runtime, shim, () => standIn),
     ensureStarted,
+    cpu,
     pull: runsMocks ? pullMock : pull,
     runsMocks
   })

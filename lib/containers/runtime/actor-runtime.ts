@@ -6,6 +6,7 @@ import type {
   ContainerReport,
   MinimalContainerConfig,
   RunOnDisk,
+  RuntimeCpu,
   SandboxConfig,
   SandboxReport
 } from '../../kubernetes/kubelet/index.js'
@@ -20,6 +21,8 @@ export interface ActorRuntimeOptions {
   readonly actor: Ref<RuntimeService<MinimalContainerConfig>>
   /** The actor that holds the containers. It may be the runtime's own. */
   readonly shim: Ref<ContainerService & VolumeService>
+  /** The node's cores, unless the containers use real ones. */
+  readonly cpu?: RuntimeCpu
   /** Requests that both actors be started. This is absent if they start with their machine. */
   readonly ensureStarted?: () => void
   /** If this is true, no earlier kubelet can have started them, which saves asking. */
@@ -38,6 +41,7 @@ const attemptsMax = 40 // Attempts to reach an actor while its thread starts.
 export const retryDelayMs = 50
 
 export abstract class ActorRuntime<Options extends ActorRuntimeOptions, Config extends MinimalContainerConfig> {
+  readonly cpu: RuntimeCpu | undefined
   protected readonly ctx: ActorRuntimeContext
   protected readonly options: Options
   readonly #runsOnDisk = new Map<string, readonly RunOnDisk[]>() // Keyed by the pod's UID.
@@ -46,6 +50,7 @@ export abstract class ActorRuntime<Options extends ActorRuntimeOptions, Config e
   constructor(ctx: ActorRuntimeContext, options: Options) {
     this.ctx = ctx
     this.options = options
+    this.cpu = options.cpu
   }
 
   *recover(): Flow<boolean> {
@@ -73,6 +78,7 @@ export abstract class ActorRuntime<Options extends ActorRuntimeOptions, Config e
     const listed: Outcome<readonly ContainerReport[]> = yield* ask(this.options.actor, relistTimeoutMs, 'list')
     if (!listed.ok) return listed.error.code === 'unreachable' || listed.error.code === 'down' ? 'dead' : 'hung'
     this.#reports = listed.value
+    for (const { config, isCalled } of listed.value) if (isCalled) this.cpu?.calledIds.add(config.id)
     return 'up'
   }
 
@@ -140,6 +146,7 @@ export abstract class ActorRuntime<Options extends ActorRuntimeOptions, Config e
 
   remove(id: string): void {
     this.#reports = this.#reports.filter(({ config }) => config.id !== id)
+    this.cpu?.calledIds.delete(id)
     this.ctx.tell(this.options.shim, 'remove', { id })
   }
 

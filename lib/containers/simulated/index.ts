@@ -1,4 +1,4 @@
 // Containers that consist only of their status, for the simulator and for clusters with thousands of nodes.
 
-export { ContainerTable, type SimulatedShimProtocol } from './container-table.js'
+export { ContainerTable, type ExistingContainer, type SimulatedShimProtocol } from './container-table.js'
 export { SimulatedRuntime } from './runtime.js'

@@ -39,7 +39,6 @@ import {
 } from '../runtime/index.js'
 import { type ShellExit, type ShellFiles, shellPort } from '../shell/index.js'
 import { buildModuleRun, buildShellRun, setVolumes, toShellVolume } from './build-shell-and-module-requests.js'
-import { CpuMeter } from './cpu-meter.js'
 import { containerCrypto } from './crypto.js'
 import { containerSystemFiles } from './etc-and-proc-files.js'
 import { Freezer } from './freezer.js'
@@ -48,6 +47,7 @@ import { ContainerPorts } from './listening-ports.js'
 import { awaitMock, idleImage } from './mocks.js'
 import { ContainerClient } from './network-client.js'
 import { type ContainerEvents, type ContainerProtocol, type ShimProtocol, signalNumbers, signalOf } from './protocol.js'
+import { QueuedRequests } from './queued-requests.js'
 import { ContainerPrograms } from './running-program-tracker.js'
 import { ContainerShell, mainRunId } from './shell.js'
 
@@ -62,7 +62,6 @@ export interface ContainerArgs {
 }
 
 const startTimeoutMs = 20_000
-const requestCpuMs = 1
 
 export class StandInContainer {
   readonly args: ContainerArgs
@@ -70,6 +69,7 @@ export class StandInContainer {
   readonly logWriter: LogWriter
   readonly ports: ContainerPorts
   readonly programs: ContainerPrograms
+  readonly requests: QueuedRequests
   readonly client: ContainerClient
   readonly hostProgram: HostProgram | undefined
   readonly #ctx: Context<ContainerProtocol>
@@ -78,7 +78,6 @@ export class StandInContainer {
   readonly #files: ShellFiles // The image's files, plus those that the kubelet adds.
   readonly #log = new LogBuffer()
   readonly #freezer = new Freezer()
-  readonly #cpuMeter = new CpuMeter()
   readonly #notes: string[] = []
   /** The callers that are waiting for the container to start. */
   readonly #startWaiters: DeferredReply<ContainerReport>[] = []
@@ -126,6 +125,13 @@ export class StandInContainer {
         signal: signal => this.stop(signal as SignalName)
       }
     )
+    this.requests = new QueuedRequests({
+      id: config.id,
+      shim: args.shim,
+      run,
+      respond: request => this.programs.http(request, this.isRunning),
+      drop: request => this.#dropRequest(request)
+    })
     this.#publishFacts()
     ctx.run(this.#start())
   }
@@ -268,11 +274,15 @@ export class StandInContainer {
 
   handleHttp(request: HttpRequest): void {
     if (this.#freezer.isFrozen) {
-      const drop = (): void => this.#ctx.tell(this.#ctx.port(httpPort), 'abort', { ids: [request.id] })
+      const drop = (): void => this.#dropRequest(request)
       return this.#freezer.whenThawed(() => (this.isRunning ? this.handleHttp(request) : drop()), drop)
     }
-    this.#cpuMeter.add(this.#image.requestCpuMs ?? requestCpuMs, this.#ctx.clusterMs)
-    this.programs.http(request, this.isRunning)
+    if (this.isRunning) this.requests.add(request)
+    else this.programs.http(request, false)
+  }
+
+  #dropRequest({ id }: HttpRequest): void {
+    this.#ctx.tell(this.#ctx.port(httpPort), 'abort', { ids: [id] })
   }
 
   refresh(volumes: readonly VolumeFiles[]): void {
@@ -290,7 +300,7 @@ export class StandInContainer {
     const written = { rootBytes: yield* this.shell.writtenBytes(), logBytes: this.#log.diskBytes }
     const { milliCpu = 0, memoryBytes = 0 } = usage ?? {}
     return {
-      cpuCores: milliCpu / 1000 + this.#cpuMeter.cores(this.#ctx.clusterMs),
+      cpuCores: milliCpu / 1000,
       memoryBytes,
       ...(usage && { isWhole: true }),
       written
@@ -299,7 +309,8 @@ export class StandInContainer {
 
   #setUsage(usage: Usage): void {
     this.#usage = applyResourceLimits(usage, this.args.config.limits)
-    if (this.#usage === undefined) this.finish({ exitCode: 137, reason: 'OOMKilled' })
+    if (this.#usage === undefined) return this.finish({ exitCode: 137, reason: 'OOMKilled' })
+    this.#ctx.tell(this.args.shim, 'programUses', { id: this.args.config.id, cores: this.#usage.milliCpu / 1000 })
   }
 
   // Logs

@@ -1,6 +1,7 @@
 // Starts, pauses and removes the stand-in containers of one machine. Each container is a child actor. Its latest report
 // is retained after it exits, until the kubelet removes the container.
 
+import { socketsPort } from '../../io/sockets/index.js'
 import type {
   ContainerConfig,
   ContainerReport,
@@ -8,6 +9,7 @@ import type {
   VolumeFiles
 } from '../../kubernetes/kubelet/index.js'
 import {
+  type ActorFacts,
   ask,
   type Context,
   type Flow,
@@ -17,7 +19,8 @@ import {
   type Rejection,
   reject
 } from '../../runtime/actor/index.js'
-import type { ModuleImage } from '../images/index.js'
+import { type CallOffer, type CpuModelOptions, MachineCpu, type OfferedCalls, type OfferReply } from '../cpu/index.js'
+import { findModule, type ModuleImage } from '../images/index.js'
 import { reportedConfig, runtimeAddress } from '../runtime/index.js'
 import { shellPort } from '../shell/index.js'
 import type { ContainerArgs } from './container.js'
@@ -35,6 +38,7 @@ import {
 import { type VisibleProcess, visibleProcessesOf } from './visible-processes.js'
 
 export interface StandInContainersOptions {
+  readonly cpu: CpuModelOptions
   /** The images that the user has added. They can change while the cluster runs. */
   readonly modules?: readonly ModuleImage[]
 }
@@ -42,9 +46,11 @@ export interface StandInContainersOptions {
 type SpawnContainer = (address: string, args: ContainerArgs, options: { readonly thread: string } | undefined) => void
 
 const startTimeoutMs = 25_000
+const lookUpTimeoutMs = 1_000
 const containersMax = 2_000
 
 export class StandInContainers {
+  readonly cpu: MachineCpu
   readonly #ctx: Context<ShimProtocol>
   readonly #machine: string
   readonly #volumes: MachineVolumes
@@ -54,6 +60,7 @@ export class StandInContainers {
   /** The addresses of container actors that were asked to stop. Their deaths are not reported as failures. */
   readonly #stopping = new Set<string>()
   #startingMocks = 0
+  #overloads: ActorFacts = {}
   #options: StandInContainersOptions
 
   constructor(
@@ -68,6 +75,10 @@ export class StandInContainers {
     this.#volumes = volumes
     this.#threads = new ModuleThreads(ctx)
     this.#spawn = spawn
+    this.cpu = new MachineCpu(ctx, options.cpu, overloads => {
+      this.#overloads = overloads
+      this.#publishFacts()
+    })
   }
 
   setOptions(options: StandInContainersOptions): void {
@@ -75,21 +86,40 @@ export class StandInContainers {
   }
 
   list(): ContainerReport[] {
-    return [...this.#reportsByAddress.values()]
+    return [...this.#reportsByAddress.values()].map(report => this.cpu.markIfCalled(report))
+  }
+
+  /** `settled` reads `startingMocks`, because it cannot see that a mock is loading. */
+  #publishFacts(): void {
+    this.#ctx.show({ startingMocks: this.#startingMocks, ...this.#overloads })
+  }
+
+  *offerCalls(offer: CallOffer, { podUid, containers, address, port, callsPerSecond }: OfferedCalls): Flow<OfferReply> {
+    const listener = { transport: 'TCP', address, port } as const
+    const listening = yield* ask(this.#ctx.port(socketsPort), lookUpTimeoutMs, 'isListening', listener)
+    const server = this.#reportsByAddress
+      .values()
+      .find(({ config, phase }) => config.pod.uid === podUid && config.name === containers[0] && phase === 'running')
+    if (server === undefined) return 'refused'
+    const userImage = findModule(server.config.image, this.#options.modules ?? [])
+    if (userImage !== undefined && userImage.files === undefined) return 'program'
+    return listening.ok && listening.value ? this.cpu.offer(server.config.id, offer, callsPerSecond) : 'other port'
   }
 
   *start(config: ContainerConfig): Flow<ContainerReport | Rejection> {
     if (config.role !== 'mock') return yield* this.#start(config)
-    // `settled` reads this fact, because it cannot see that a mock is loading.
-    this.#ctx.show({ startingMocks: ++this.#startingMocks })
+    this.#startingMocks++
+    this.#publishFacts()
     const started = yield* this.#start(adaptToMock(config, this.#options.modules ?? []))
-    this.#ctx.show({ startingMocks: --this.#startingMocks })
+    this.#startingMocks--
+    this.#publishFacts()
     return started
   }
 
   *#start(config: ContainerConfig): Flow<ContainerReport | Rejection> {
     const reports = this.#reportsByAddress
     const address = this.#addressOf(config.id)
+    yield* this.cpu.awaitStart(config.cpu, !reports.values().some(other => other.config.pod.uid === config.pod.uid))
     if (reports.has(address)) return reject('exists', `container ${config.id}`)
     if (reports.size >= containersMax) return reject('overloaded', `${containersMax} containers on ${this.#machine}`)
     reports.set(address, {
@@ -106,11 +136,12 @@ export class StandInContainers {
     }
     if (!reports.has(address)) return reject('failed', 'the container was removed')
     if (args.hasOwnThread) this.#threads.add(address)
+    this.cpu.add(reportedConfig(config), config.cpu)
     this.#spawn(address, args, args.hasOwnThread ? { thread: address } : undefined)
 
     const started = yield* ask(address, startTimeoutMs, 'started')
     if (!started.ok) {
-      this.#discard(address, 'did not start')
+      this.#discard(config.id, 'did not start')
       return reject('failed', started.error.detail)
     }
     if (reports.get(address)?.phase === 'running') reports.set(address, started.value)
@@ -124,6 +155,7 @@ export class StandInContainers {
     const report = this.#reportsByAddress.get(address)
     if (report?.phase !== 'running' || this.#threads.isPaused(address)) return undefined
     this.#reportsByAddress.set(address, { ...report, isPaused })
+    this.cpu.change(id, { isPaused })
     const reply = yield* ask(address, pauseTimeoutMs, 'setPaused', { isPaused })
     if (!reply.ok) return propagateFailure(reply.error)
     return this.#reportsByAddress.get(address)?.isPaused === true ? yield* this.#threads.pause(address) : undefined
@@ -136,7 +168,7 @@ export class StandInContainers {
   remove(id: string): void {
     const address = this.#addressOf(id)
     if (!this.#reportsByAddress.has(address)) return
-    this.#discard(address, 'removed')
+    this.#discard(id, 'removed')
     this.#threads.resume(address)
     this.#volumes.removeUnused(this.#reportsByAddress.values())
   }
@@ -166,6 +198,11 @@ export class StandInContainers {
     this.#threads.resume(address)
     if (!this.#reportsByAddress.has(address)) return
     this.#reportsByAddress.set(address, report)
+    this.#ctx.run(this.#reportExit(report))
+  }
+
+  *#reportExit(report: ContainerReport): Flow<void> {
+    yield* this.cpu.awaitExit(report.config)
     this.#ctx.tell(runtimeAddress(this.#machine), 'containerExited', report)
   }
 
@@ -200,7 +237,9 @@ export class StandInContainers {
     return typeof program === 'string' ? program : { ...args, program }
   }
 
-  #discard(address: string, reason: string): void {
+  #discard(id: string, reason: string): void {
+    const address = this.#addressOf(id)
+    this.cpu.remove(id)
     this.#reportsByAddress.delete(address)
     this.#stopping.add(address)
     this.#ctx.stopActor(address, reason)

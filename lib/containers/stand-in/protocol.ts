@@ -1,6 +1,7 @@
 // The messages and addresses of the `shim` and `container` actors.
 
 import type { ContainerReport, ProcessVisibility, SignalName, VolumeFiles } from '../../kubernetes/kubelet/index.js'
+import type { CpuService, FloodTarget } from '../cpu/index.js'
 import {
   containerAddress as addressOf,
   type ContainerService,
@@ -27,7 +28,9 @@ export interface ProcessSignal {
 }
 
 /** The messages that the shim of a machine's stand-ins accepts, at an address such as `worker-1/shim`. */
-export interface ShimProtocol extends ContainerService, VolumeService {
+export interface ShimProtocol extends ContainerService, VolumeService, CpuService, FloodTarget {
+  /** Sent by a container whose program says how much it computes. */
+  programUses(container: { readonly id: string; readonly cores: number }): void
   /**
    * Lists the processes of other containers that a container can see. With `told`, it signals one of them and returns
    * only that process.

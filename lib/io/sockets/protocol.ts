@@ -98,6 +98,8 @@ export interface SocketsProtocol {
   closeListener(listener: Listener): void
   /** Returns whether this exact port can currently be bound. */
   probe(options: Listener): boolean
+  /** Returns whether something in the cluster listens there, without a connection that it would notice. */
+  isListening(listener: Listener): boolean
   /** Returns the real address and port of a listener, which may have been remapped. */
   locate(listener: Listener): SocketAddress
   /**

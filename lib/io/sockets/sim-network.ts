@@ -7,6 +7,7 @@ import {
   type LinkCondition,
   type Rejection,
   randomLinkDelayMs,
+  reject,
   sleep
 } from '../../runtime/actor/index.js'
 import { type Firewall, isBlockedByFirewall, noFirewall } from './firewall.js'
@@ -31,9 +32,9 @@ export interface SimulatedPeers {
   onAttempt(connection: SimulatedConnection): void
   /**
    * Responds for a server that is not an actor. A `silent` machine drops packets, whereas a `paused` process still
-   * completes a handshake.
+   * completes a handshake. A server that exits during the call resets it.
    */
-  accept(connection: SimulatedConnection): FetchResponse | 'refused' | 'silent' | 'paused'
+  accept(connection: SimulatedConnection): Flow<FetchResponse | 'refused' | 'silent' | 'paused' | 'reset'>
 }
 
 /** How long Linux waits before it first sends a lost packet again. Each later wait is twice as long. */
@@ -90,7 +91,8 @@ export class SimulatedNetwork {
 
   *#reachPeer(connection: SimulatedConnection): Flow<SimulatedResponse> {
     const { kind } = connection.payload
-    const response = this.peers?.accept(connection) ?? 'refused'
+    const response = this.peers === undefined ? 'refused' : yield* this.peers.accept(connection)
+    if (response === 'reset') return reject('ECONNRESET', 'read ECONNRESET')
     if (response === 'refused') return connection.fail('ECONNREFUSED')
     if (response === 'silent') return yield* connection.timeOut()
     if (kind === 'dial') return undefined

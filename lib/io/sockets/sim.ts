@@ -82,6 +82,7 @@ export class SimulatedSockets {
         closeListener: (_ctx, ownListeners, listener) => this.#close(ownListeners, listenerKey(listener)),
         probe: (_ctx, _ownListeners, listener) =>
           !network.isBound(listener) && !this.taken.has(`${listener.address}:${listener.port}`),
+        isListening: (_ctx, _ownListeners, listener) => network.isBound({ ...listener, ...network.locate(listener) }),
         locate: (_ctx, _ownListeners, listener) => network.locate(listener),
         moved: (_ctx, _ownListeners, { from, to }) => {
           if (typeof to === 'number') network.moved.set(listenerKey(from), to)

@@ -8,7 +8,7 @@ export interface KubeletProtocol {
    * rejection has a `KubeletRejection` code and a message for the user.
    */
   logs(request: LogRequest): Stream<Uint8Array>
-  /** Returns the current resource usage of the node and its pods. */
+  /** Returns the resource usage of the node and its pods, as a metrics server would have it. */
   usage(): NodeUsage
 }
 

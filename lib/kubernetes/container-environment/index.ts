@@ -1,5 +1,6 @@
-// Computes a container's environment variables and the values of the downward API.
+// Computes a container's environment variables, the values of the downward API, and what models its program.
 
+export { amountOf, annotatedValue, type CpuSettings, cpuSettingsOf, findCallCpuMistake } from './cpu-settings.js'
 export { type DownwardApiContext, fallbackLimits, fieldValue, resourceValue } from './downward-api.js'
 export {
   buildEnvironment,

@@ -15,6 +15,7 @@ import {
 } from './component-problems.js'
 import { deletedPodProblem, deletionTestOf, type RunningPod, runningPodsOf } from './deleted-pods.js'
 import { describeLinks, linkPhrases } from './link-fault-descriptions.js'
+import { overloadedPodProblems } from './overloaded-pods.js'
 import {
   buildOwnershipGraph,
   isWorkload,
@@ -58,6 +59,7 @@ export function problemsOf(observation: ClusterObservation): Problem[] {
       ...rivalLeaderProblems(components, component)
     ]),
     ...links.map((text): Problem => ({ kind: 'network', subject: 'network', level: 'bad', text })),
+    ...overloadedPodProblems(components),
     ...runningPodsOf(components).filter(isPodDeleted).map(deletedPodProblem),
     ...(typeof objects === 'string' ? [unreadableObjectsProblem(objects)] : objectProblems(objects))
   ]

@@ -89,6 +89,7 @@ export interface Problem {
     | 'network'
     | 'api'
     | 'node'
+    | 'overloaded-pod'
     | 'deleted-pod'
     | 'workload'
   /**

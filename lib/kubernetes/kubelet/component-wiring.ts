@@ -79,7 +79,8 @@ export interface KubeletComponents {
   readonly volumeCleaner: LocalVolumeCleaner
   /** This is undefined if the kubelet has no directory on the host. */
   readonly plugins: KubeletPlugins | undefined
-  readonly measureUsage: () => Flow<NodeUsage>
+  readonly usageCollector: UsageCollector
+  readonly runtimes: NodeRuntimes
   /** Registers the node, opens the HTTPS server and starts the sync loop. */
   readonly start: () => void
 }
@@ -121,6 +122,7 @@ export function assembleKubelet(
   const statusChanged = (): void => agent.requestStatusUpdate()
   const listPods = (): readonly Pod[] => [...workers.values()].map(({ pod }) => pod)
   const measureUsage = (): Flow<NodeUsage> => usageCollector.collect()
+  const measureMemoryAndDisk = (): Flow<NodeUsage> => usageCollector.collectMemoryAndDisk()
 
   const runtimes = createRuntimes({
     actorResponded: actors => runtimeMonitor.handleResponse(actors),
@@ -150,10 +152,11 @@ export function assembleKubelet(
     workers: () => [...workers.values()],
     onStatusChange: statusChanged
   }
-  const evictor = new Evictor({ ...evictionDependencies, runtimes, facts, usage: measureUsage })
+  const evictor = new Evictor({ ...evictionDependencies, runtimes, facts, usage: measureMemoryAndDisk })
   const shutdown = new NodeShutdown({ ...evictionDependencies, node })
   const volumeCleaner = new LocalVolumeCleaner({ ctx, client, node, nodeCache, runtimes })
-  const usageCollector = new UsageCollector({ ctx, workers, runtimes, evictor })
+  const resolutionMs = podHost.timing.metricsResolutionMs
+  const usageCollector = new UsageCollector({ ctx, workers, runtimes, evictor, resolutionMs })
   const server = new KubeletServer(
     { ctx, http: ctx.port(httpPort), workers, runtimes, facts, usage: measureUsage, csiDrivers: plugins?.csiDrivers },
     new KubeletAuth(ctx, client, node)
@@ -209,7 +212,8 @@ export function assembleKubelet(
     shutdown,
     volumeCleaner,
     plugins,
-    measureUsage,
+    usageCollector,
+    runtimes,
     start
   }
 }

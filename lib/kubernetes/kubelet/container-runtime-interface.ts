@@ -7,8 +7,9 @@
 
 import type { SessionRef } from '../../io/http/index.js'
 import type { SocketAddress, Transport } from '../../io/sockets/index.js'
-import type { Flow, Outcome, Source, Stream } from '../../runtime/actor/index.js'
+import type { Cause, Flow, Outcome, Source, Stream } from '../../runtime/actor/index.js'
 import type { ContainerDiskUsage } from '../client/index.js'
+import type { CpuSettings } from '../container-environment/index.js'
 import type { LifecycleHandler, Pod } from '../kinds/index.js'
 import type {
   ContainerConfig,
@@ -115,6 +116,8 @@ export interface ContainerReport {
   }
   readonly startedAtMs: number
   readonly isPaused?: boolean
+  /** Set in a list if the container has had a call, so that its probes may have to wait. */
+  readonly isCalled?: true
   /** When a simulated container that models a server begins to listen. */
   readonly listensAtMs?: number
   readonly exit?: ContainerExit
@@ -276,11 +279,55 @@ export interface ProgramModel {
   hookMs(hook: LifecycleHandler): number
 }
 
+export interface Overload {
+  /** A clause such as `it got 140 calls a second and can serve 100`. */
+  readonly reason: string
+  readonly causes: readonly Cause[]
+}
+
+export interface ProbeTurn {
+  /** This is present if the probe has timed out in the container's queue. */
+  readonly overload?: Overload
+}
+
+/** A period on the cluster's clock within the last minute. */
+export interface UsagePeriod {
+  readonly fromMs: number
+  readonly untilMs: number
+}
+
+export interface QueuedWork {
+  /** The average during the period. */
+  readonly cores: number
+  /** The total until now. */
+  readonly seconds: number
+  /** The share of its other work for which the container gets cores. */
+  readonly steadyShare: number
+}
+
+export interface CpuUsage {
+  /** The work of starting and stopping containers. */
+  readonly runtime: QueuedWork
+  /** The calls of each container that has had any, by its ID. */
+  readonly containers: Readonly<Record<string, QueuedWork>>
+}
+
+/** Stands for the node's cores, in a runtime whose containers use no real ones. */
+export interface RuntimeCpu {
+  /** The IDs of the containers that have had a call. */
+  readonly calledIds: Set<string>
+  configure(id: string, settings: CpuSettings): void
+  /** Waits as long as a probe would in the container's queue. A dial only needs room there. */
+  awaitTurn(id: string, timeoutMs: number, isDial: boolean): Flow<ProbeTurn>
+  measure(period: UsagePeriod): Flow<CpuUsage | undefined>
+}
+
 export interface ContainerRuntime {
   /** The handler name by which a RuntimeClass selects this runtime. */
   readonly name: string
   readonly capabilities: RuntimeCapabilities
   readonly model?: ProgramModel
+  readonly cpu?: RuntimeCpu | undefined
   /**
    * Whether the images that are not simulated are mocks. Whatever needs the real image then succeeds, as in a simulated
    * pod.

@@ -23,6 +23,7 @@ import type { ProbeKind } from './probes/probe-state.js'
 import { describeStartError } from './recorded-errors.js'
 
 interface ProbeFailure {
+  readonly verb: 'failed' | 'timed out'
   readonly detail: string
   readonly threshold: number
   readonly causes: readonly Cause[]
@@ -203,8 +204,13 @@ export class PodHistory {
       fault.effect === 'probe' ? fault.probe === kind : fault.effect === 'pause' && probe.tcpSocket === undefined
     )
     const detail = causes.length > 0 ? '' : `: ${describeProbeFailure(container, probe, outcome)}`
+    const { overload } = outcome
+    const failure: Omit<ProbeFailure, 'threshold'> =
+      overload === undefined
+        ? { verb: 'failed', detail, causes }
+        : { verb: 'timed out', detail: `, because ${overload.reason}`, causes: overload.causes }
     this.#probeFailures ??= new Map()
-    this.#probeFailures.set(`${container.name}/${kind}`, { detail, threshold: probe.failureThreshold ?? 3, causes })
+    this.#probeFailures.set(`${container.name}/${kind}`, { ...failure, threshold: probe.failureThreshold ?? 3 })
   }
 
   /** Called when a readiness probe has changed whether a running container is ready. */
@@ -219,8 +225,8 @@ export class PodHistory {
   #probeAttribution(name: string, kind: ProbeKind): Attribution {
     const failure = this.#probeFailures?.get(`${name}/${kind}`)
     if (failure === undefined) return this.#restartAttribution()
-    const { detail, threshold, causes } = failure
-    return { reason: `its ${kind} probe had failed ${formatTimes(threshold)}${detail}`, causes }
+    const { verb, detail, threshold, causes } = failure
+    return { reason: `its ${kind} probe had ${verb} ${formatTimes(threshold)}${detail}`, causes }
   }
 
   /** Only a restart makes the kubelet forget that a probe has passed. */

@@ -1,6 +1,8 @@
 // Defines the configuration of sandboxes, containers and volumes that a kubelet passes to a runtime. All of it is plain
 // data.
 
+import type { CpuSettings } from '../container-environment/index.js'
+
 /** The configuration that the containers of one pod share. A sandbox is identified by the pod's UID. */
 export interface SandboxConfig {
   readonly pod: PodIdentity // With `hostNetwork`, the pod's IP address is the node's.
@@ -74,6 +76,8 @@ export interface ContainerConfig {
   /** The resource limits at the time the container started. */
   readonly limits?: { readonly milliCpu?: number; readonly memoryBytes?: number }
   readonly resources?: ContainerResources
+  /** What a runtime needs to model the container's use of the node's cores. */
+  readonly cpu: CpuSettings
   readonly oomScore?: number
   /** True if the pod has its own user namespace (`hostUsers: false`). */
   readonly hasOwnUsers?: boolean
@@ -100,7 +104,7 @@ export interface ContainerConfig {
 /** The subset of the configuration that is enough for a runtime that runs no programs. */
 export type MinimalContainerConfig = Pick<
   ContainerConfig,
-  'id' | 'pod' | 'name' | 'attempt' | 'init' | 'image' | 'imageId' | 'imageAsked' | 'script' | 'crashCode'
+  'id' | 'pod' | 'name' | 'attempt' | 'init' | 'image' | 'imageId' | 'imageAsked' | 'script' | 'crashCode' | 'cpu'
 >
 
 export interface PodIdentity {

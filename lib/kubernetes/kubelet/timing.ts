@@ -24,6 +24,8 @@ export interface KubeletTiming {
   readonly standInPullMs: number
   /** How often a simulated node that shares a thread checks its status. With thousands, that is their main cost. */
   readonly sharedStatusCheckMs: number
+  /** How often the metrics server scrapes the node. With 0, it has the present usage. */
+  readonly metricsResolutionMs: number
 }
 
 export const defaultKubeletTiming: KubeletTiming = {
@@ -38,7 +40,9 @@ export const defaultKubeletTiming: KubeletTiming = {
   registryRate: { qps: 5, burst: 10 },
   // Faster pulls would exceed the rate, which those from a real registry rarely do.
   standInPullMs: 200,
-  sharedStatusCheckMs: 10_000
+  sharedStatusCheckMs: 10_000,
+  // This is the value in metrics-server's manifests.
+  metricsResolutionMs: 15_000
 }
 
 /** Returns the time until the next tick of a ticker that has ticked `sinceMs` ago. A period of 0 leaves no wait. */

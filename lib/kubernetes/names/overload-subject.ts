@@ -9,3 +9,6 @@ export const overloadSubject = {
   changed: 'stayed overloaded',
   ended: 'was no longer overloaded'
 } as const
+
+/** A shim's decisions about an overloaded container end with these words. */
+export const podOverloadActions = { began: 'overloaded', ended: 'no longer overloaded' } as const

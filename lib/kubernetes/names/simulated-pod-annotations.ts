@@ -16,3 +16,5 @@ export const crashLoopReason = 'CrashLoopBackOff'
 /** These set the usage of every container of the pod, such as `250m`, or of each one, such as `app=250m,proxy=10m`. */
 export const cpuUsageAnnotation = 'kabuki.dev/cpu-usage'
 export const memoryUsageAnnotation = 'kabuki.dev/memory-usage'
+/** The CPU time that one call takes, such as `5ms` or `app=5ms,proxy=0.2ms`. It also applies to stand-ins. */
+export const callCpuAnnotation = 'kabuki.dev/call-cpu'

@@ -20,6 +20,7 @@ interface Timing {
   readonly client?: Partial<ClientTiming>
 
   readonly kubelet?: Partial<KubeletTiming>
+  readonly nodeCpu?: { readonly isFree: boolean }
   readonly proxy?: Partial<ProxyTiming>
 
   readonly controllers?: Partial<ControllerOptions>
@@ -56,8 +57,10 @@ const timings: Readonly<Record<TimingName, Timing>> = {
       parallelPullsMax: 1_000,
       registryRate: { qps: -1, burst: 0 },
       standInPullMs: 0,
-      sharedStatusCheckMs: 60_000
+      sharedStatusCheckMs: 60_000,
+      metricsResolutionMs: 0
     },
+    nodeCpu: { isFree: true },
     proxy: { minSyncPeriodMs: 0, syncDurationMs: 0 },
 
     controllers: {

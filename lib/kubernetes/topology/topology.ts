@@ -9,7 +9,7 @@ import { dnsActor } from '../names/index.js'
 import { apiserversOf, dashboard, etcdStorage, storesOf, upTo } from './actor-addresses.js'
 import { apiserverArgs } from './arguments/apiserver.js'
 import { controllerManagerArgs, schedulerArgs } from './arguments/elected.js'
-import { kubeletArgs, kubeProxyArgs, shimArgs } from './arguments/node.js'
+import { kubeletArgs, kubeProxyArgs, shimArgs, simulatedShimArgs } from './arguments/node.js'
 import { dashboardArgs, fabricArgs } from './arguments/root.js'
 import { type etcdArgs, storeArgs } from './arguments/store.js'
 import type { ClusterConfig } from './cluster-config.js'
@@ -66,6 +66,7 @@ export interface ActorArgsByName {
   kubelet: ReturnType<typeof kubeletArgs>
   scheduler: ReturnType<typeof schedulerArgs>
   shim: ReturnType<typeof shimArgs>
+  'simulated-shim': ReturnType<typeof simulatedShimArgs>
   store: ReturnType<typeof storeArgs>
 }
 
@@ -150,9 +151,7 @@ function nodeActors(config: ClusterConfig, environment: ClusterEnvironment, node
     threadGroup
   )
   const isOnDemand = hasRuntimeOnDemand(config, environment, node)
-  const runtimes = runtimeActors(config, environment, machine).map(child =>
-    isOnDemand ? startingOnDemand(child) : child
-  )
+  const runtimes = runtimeActors(config, environment, node).map(child => (isOnDemand ? startingOnDemand(child) : child))
   if (!hasPodNetwork(config, environment)) return [kubelet, ...runtimes]
   const kubeProxy = withSharedThread(
     inOwnThread(`${machine}/kube-proxy`, 'kube-proxy', kubeProxyArgs(config, environment, node)),
@@ -162,14 +161,15 @@ function nodeActors(config: ClusterConfig, environment: ClusterEnvironment, node
 }
 
 /** A runtime only relays messages, so it shares the thread of its shim. A fault can still hit it alone. */
-function runtimeActors(config: ClusterConfig, environment: ClusterEnvironment, machine: string): ChildSpec[] {
+function runtimeActors(config: ClusterConfig, environment: ClusterEnvironment, node: ClusterNode): ChildSpec[] {
+  const machine = node.name
   const isSimulated = config.runtime === 'simulated'
   const address = `${machine}/shim`
   const thread = isSimulated ? simulatedShimThread(environment, address) : address
   const runtime = { address: `${machine}/containers`, actor: 'containers', args: {}, thread }
-  if (isSimulated) return [{ address, actor: 'simulated-shim', args: {}, thread }, runtime]
+  if (isSimulated) return [{ address, actor: 'simulated-shim', args: simulatedShimArgs(config, node), thread }, runtime]
   const runc = config.runtime === 'runc' ? [inOwnThread(`${machine}/runc`, 'runc', {})] : []
-  return [inOwnThread(address, 'shim', shimArgs(config)), runtime, ...runc]
+  return [inOwnThread(address, 'shim', shimArgs(config, node)), runtime, ...runc]
 }
 
 /** A controller gets its own machine, so that it can be cut off alone. */

@@ -10,7 +10,6 @@ import { titleCase } from './whoami.js'
 interface Greeting {
   readonly repositories: readonly string[]
   readonly port: number // The PORT environment variable overrides this.
-  readonly requestCpuMs?: number
   render(process: ProgramContext, request: HttpRequest): string
 }
 
@@ -42,7 +41,7 @@ const greetings: readonly Greeting[] = [
     render: ({ pod }) => `Hello world from ${pod.hostname} and version 2.0\n`
   },
   { repositories: ['gcr.io/google-samples/node-hello'], port: 8080, render: () => 'Hello Kubernetes!' },
-  { repositories: ['registry.k8s.io/hpa-example'], port: 80, requestCpuMs: 20, render: () => 'OK!' },
+  { repositories: ['registry.k8s.io/hpa-example'], port: 80, render: () => 'OK!' },
   {
     repositories: ['docker.io/nginxdemos/hello'],
     port: 80,
@@ -71,9 +70,8 @@ const greetings: readonly Greeting[] = [
 
 const bodyText = ({ body }: HttpRequest): string => decodeUtf8(body)
 
-export const greetingImages: readonly Image[] = greetings.map(({ repositories, port, requestCpuMs, render }) => ({
+export const greetingImages: readonly Image[] = greetings.map(({ repositories, port, render }) => ({
   repositories,
-  ...(requestCpuMs !== undefined && { requestCpuMs }),
   entrypoint: ['/server'],
   cmd: [],
   stopSignal: 'SIGTERM',

@@ -1,6 +1,8 @@
 // The nodes and pods on a simulated cluster's network. They tell the sockets which link faults apply to an address, and
-// they stand in for the programs: a pod that listens accepts every connection, and responds to HTTP with 200.
+// they stand in for the programs: a pod that listens accepts every connection, and responds to HTTP with 200 once its
+// node's cores have served the call.
 
+import type { CpuService } from '../../../containers/cpu/index.js'
 import { shimAddress } from '../../../containers/runtime/index.js'
 import type { ContainerTable } from '../../../containers/simulated/index.js'
 import { podInfoOf, routeBetween, type TrafficPeer } from '../../../faults/index.js'
@@ -10,7 +12,7 @@ import type { Pod } from '../../../kubernetes/kinds/index.js'
 import { PodFaults } from '../../../kubernetes/kubelet/index.js'
 import { nodeAddressOf, prefixOf } from '../../../kubernetes/network/index.js'
 import { rootSupervisor } from '../../../kubernetes/topology/index.js'
-import { machineOf, outside } from '../../../runtime/actor/index.js'
+import { ask, type Flow, machineOf, outside } from '../../../runtime/actor/index.js'
 import type { World } from '../../../runtime/sim/index.js'
 import type { ProbeCallResult } from '../../../tools/chaos/probe/index.js'
 import type { NodeStates } from './node-states.js'
@@ -87,7 +89,9 @@ export class PodServers implements SimulatedPeers {
     destination.refusal = undefined
   }
 
-  accept({ listener: { address, port }, payload, caller }: SimulatedConnection): ReturnType<SimulatedPeers['accept']> {
+  *accept(connection: SimulatedConnection): ReturnType<SimulatedPeers['accept']> {
+    const { listener, payload, caller } = connection
+    const { address, port } = listener
     const name = this.#nodeAt(address)
     const node = this.#nodes.current.nodes.find(each => each.name === name)
     const isRemoved = name !== undefined && node === undefined
@@ -99,7 +103,8 @@ export class PodServers implements SimulatedPeers {
     const destination = this.destinations.get(caller.tag)
     if (state === 'listening') {
       if (destination !== undefined) destination.server = { pod, port }
-      return (payload.kind === 'fetch' ? respondAsWebhook(payload.request) : undefined) ?? success
+      const failure = payload.kind === 'bytes' ? undefined : yield* this.#waitInQueue(pod, connection)
+      return failure ?? (payload.kind === 'fetch' ? respondAsWebhook(payload.request) : undefined) ?? success
     }
     if (destination !== undefined) destination.refusal = { uid: pod.metadata.uid, state }
     return 'refused'
@@ -108,14 +113,33 @@ export class PodServers implements SimulatedPeers {
   #stateOf(pod: Pod, port: number): 'starting' | 'listening' | 'paused' | 'stopped' | 'other port' {
     const containers = this.#addresses.containersFor(pod, port)
     if (containers.length === 0) return 'other port'
-    const shim = shimAddress(pod.spec.nodeName ?? '')
-    const table = this.#world.threadOf(shim)?.dispatcher?.stateOf(shim) as ContainerTable | undefined
+    const table = this.#tableOf(pod)
     for (const container of containers) {
       const state = table?.stateOf(pod.metadata.uid, container.name) ?? 'stopped'
       if (state !== 'listening') return state
       if (this.#currentEffects.podFaults.pauses(pod, container)) return 'paused'
     }
     return 'listening'
+  }
+
+  /** Returns nothing if the pod's container has served the call in time. */
+  *#waitInQueue(pod: Pod, connection: SimulatedConnection): Flow<'silent' | 'reset' | undefined> {
+    const [server] = this.#addresses.containersFor(pod, connection.listener.port)
+    const id = this.#tableOf(pod)?.idOf(pod.metadata.uid, server?.name ?? '') ?? ''
+    const shim = shimAddress<CpuService>(pod.spec.nodeName ?? '')
+    const timeoutMs = connection.remainingMs()
+    if (connection.payload.kind === 'dial') {
+      const turn = yield* ask(shim, timeoutMs, 'awaitTurn', { id, timeoutMs, isDial: true })
+      return turn.ok && turn.value.overload === undefined ? undefined : 'silent'
+    }
+    const served = yield* ask(shim, timeoutMs, 'serveCall', { id })
+    if (served.ok) return served.value ? undefined : 'reset'
+    return served.error.code === 'timeout' ? 'silent' : 'reset'
+  }
+
+  #tableOf({ spec }: Pod): ContainerTable | undefined {
+    const shim = shimAddress(spec.nodeName ?? '')
+    return this.#world.threadOf(shim)?.dispatcher?.stateOf(shim) as ContainerTable | undefined
   }
 
   #nodeAt(address: string): string | undefined {

@@ -94,6 +94,8 @@ function socketsActor(sockets: Sockets, owner: string): AnyActor {
       ctx.tell(owner as Ref<BackendWaiter>, 'backendsListened', found),
     closeListener: (_, __, listener) => sockets.closeListener(listener),
     probe: (ctx, _, listener) => sockets.startOperation(ctx, sockets.probe(listener)),
+    isListening: (_, __, { transport, address, port }) =>
+      sockets.network.addresses.wayTo(transport, address, port) !== undefined,
     locate: (_, __, { transport, ...at }) => sockets.network.locate(transport, at),
     moved: (_, __, { from, to }) => void sockets.network.addresses.note(from.transport, from.address, from.port, to),
     place: (_, __, spec) => void sockets.network.addresses.place(spec),

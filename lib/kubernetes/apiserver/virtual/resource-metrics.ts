@@ -14,6 +14,7 @@ import type { CacheReader } from '../storage/storage-dependencies.js'
 import { type ScrapeContext, scrapeExternalNodes, type UsageAmounts, type UsageSample } from './external-node-usage.js'
 
 const usageTimeoutMs = 5_000
+const scrapesMax = 1_024
 
 const formatUsage = ({ cpuCores, memoryBytes }: UsageAmounts): object => ({
   cpu: `${Math.round(cpuCores * 1e9)}n`,
@@ -29,13 +30,12 @@ const timesOf = ({ atMs, windowMs }: UsageSample): object => ({
 export function* nodeMetrics(reader: ScrapeContext, { name, version }: ResourceRequest, query: Query): Flow<object> {
   const nodes = selectObjects<Node>(reader, 'nodes', '', name, query)
   const items: object[] = []
-  const externalUsages = yield* scrapeExternalNodes(
+  const usages = yield* scrapeNodes(
     reader,
     nodes.map(({ metadata }) => metadata.name ?? '')
   )
   for (const { metadata } of nodes) {
-    const { name: node = '' } = metadata
-    const usage = externalUsages.has(node) ? externalUsages.get(node) : yield* usageOf(node)
+    const usage = usages.get(metadata.name ?? '')
     if (usage !== undefined)
       items.push({ metadata: metricsMetadata(metadata), ...timesOf(usage), usage: formatUsage(usage) })
   }
@@ -49,16 +49,13 @@ export function* podMetrics(
   query: Query
 ): Flow<object> {
   const pods = selectObjects<Pod>(reader, 'pods', namespace, name, query)
-  const usages = yield* scrapeExternalNodes(
+  const usages = yield* scrapeNodes(
     reader,
     pods.flatMap(({ spec }) => spec.nodeName || [])
   )
   const items: object[] = []
   for (const { metadata, spec } of pods) {
-    const { nodeName = '' } = spec
-    if (nodeName === '') continue
-    if (!usages.has(nodeName)) usages.set(nodeName, yield* usageOf(nodeName))
-    const usage = usages.get(nodeName)
+    const usage = usages.get(spec.nodeName ?? '')
     // Upstream's kubelet reports a static pod under a UID that differs from the UID of its mirror pod.
     const podUsage = usage?.pods.find(
       ({ uid }) => uid === metadata.uid || uid === metadata.annotations?.['kubernetes.io/config.mirror']
@@ -111,7 +108,16 @@ function selectObjects<T extends ApiObject>(
     .filter(({ metadata }) => matchesLabels(parsed.selector, metadata.labels ?? {}))
 }
 
-function* usageOf(node: string): Flow<UsageSample | undefined> {
-  const reply = yield* ask(`${node}/kubelet` as KubeletRef, usageTimeoutMs, 'usage')
-  return reply.ok ? reply.value : undefined
+/** Asks many nodes at once, so that the silent ones of a dead zone do not delay the response one after the other. */
+function* scrapeNodes(context: ScrapeContext, names: readonly string[]): Flow<Map<string, UsageSample | undefined>> {
+  const usages = yield* scrapeExternalNodes(context, names)
+  const remaining = [...new Set(names)].filter(name => !usages.has(name))
+  function* scrapeRemaining(): Flow<void> {
+    for (let name = remaining.pop(); name !== undefined; name = remaining.pop()) {
+      const reply = yield* ask(`${name}/kubelet` as KubeletRef, usageTimeoutMs, 'usage')
+      if (reply.ok) usages.set(name, reply.value)
+    }
+  }
+  yield* context.joins.all(remaining.slice(0, scrapesMax).map(scrapeRemaining))
+  return usages
 }

@@ -2,7 +2,7 @@
 // container ID is random.
 
 import { getOwn } from '../../../runtime/std/index.js'
-import { expandVariables, resolvConf } from '../../container-environment/index.js'
+import { cpuSettingsOf, expandVariables, resolvConf } from '../../container-environment/index.js'
 import type { Container, Pod, Volume } from '../../kinds/index.js'
 import { exitCodeAnnotation, runSecondsAnnotation } from '../../names/index.js'
 import { withSecondaryAddress } from '../../network/index.js'
@@ -52,6 +52,7 @@ export const bareConfig = (
   image: pulled.image,
   imageId: pulled.imageId,
   imageAsked: container.image ?? '',
+  cpu: cpuSettingsOf(pod, container),
   script: isSidecar(container) ? undefined : exitScriptOf(pod, init),
   crashCode: host.faults.crashCode(pod, container) ?? (pulled.simulated ? scriptedCrashCode(pod, container) : undefined)
 })

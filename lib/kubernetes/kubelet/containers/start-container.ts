@@ -2,6 +2,7 @@
 // that fails returns upstream's reason and message, and the time at which to retry.
 
 import type { Flow } from '../../../runtime/actor/index.js'
+import { findCallCpuMistake } from '../../container-environment/index.js'
 import type { Pod } from '../../kinds/index.js'
 import type { PulledImage } from '../container-runtime-interface.js'
 import type { ContainerRun } from '../container-state-snapshot.js'
@@ -47,6 +48,8 @@ export function* startContainer(host: PodHost, initialRequest: ContainerStartReq
   if (!initialRequest.isWanted()) return pullCancelled
   const request = programs ? { ...initialRequest, ...initialRequest.latest() } : initialRequest
   const { pod, container, init, podIp } = request
+  const cpuMistake = host.runtime.cpu && findCallCpuMistake(pod)
+  if (cpuMistake !== undefined) return reportFailure(host, request, 'CreateContainerConfigError', cpuMistake)
   const volumes = request.volumes.map(volume => {
     const imageId = volumeImageIds.get(volume.of ?? '')
     return imageId === undefined ? volume : { ...volume, imageId }

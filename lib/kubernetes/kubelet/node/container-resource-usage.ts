@@ -1,7 +1,6 @@
-// Computes the resource usage of containers. A simulated process cannot be measured, so it gets a constant synthetic
-// baseline: a fraction of its request, or a small amount if it has none. The work that it is observed to do is added to
-// that. Real containers are measured, and a program that reports its own usage is trusted. Pod annotations override all
-// of these.
+// Computes the resource usage of containers. A simulated process cannot be measured, so it reports at least a constant
+// synthetic amount: a fraction of its request, or a small amount if it has none. Real containers are measured, a program
+// that reports its own usage is trusted, and pod annotations override both. The CPU time of calls adds to those.
 
 import {
   type ContainerDiskUsage,
@@ -11,18 +10,21 @@ import {
   type ResourceUsage,
   usageWindowMs
 } from '../../client/index.js'
+import { amountOf, annotatedValue, cpuSettingsOf } from '../../container-environment/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
-import { parseQuantity } from '../../object/index.js'
-import type { ObservedUsage } from '../container-runtime-interface.js'
-import type { ContainerView } from '../container-state-snapshot.js'
+import { cpuUsageAnnotation, memoryUsageAnnotation } from '../../names/index.js'
+import type { CpuUsage, ObservedUsage, QueuedWork, UsagePeriod } from '../container-runtime-interface.js'
+import { type ContainerView, containersOf } from '../container-state-snapshot.js'
 
-/**
- * Overrides CPU usage: `250m` for every container of the pod, or `app=250m,proxy=10m` per container. It may change
- * while the pod runs.
- */
-export const cpuAnnotation = 'kabuki.dev/cpu-usage'
-export const memoryAnnotation = 'kabuki.dev/memory-usage'
+interface Counters {
+  readonly atMs: number
+  readonly cpuSeconds: number
+  readonly callSeconds: number
+}
 
+/** A container that is younger has no rate yet. */
+export const ageMsMin = 1_000
+const noCalls: QueuedWork = { cores: 0, seconds: 0, steadyShare: 1 }
 export const pageBytes = 4_096
 const noWork: ObservedUsage = { cpuCores: 0, memoryBytes: 0 }
 /** The baseline of a container without requests is between one and ten times these amounts. */
@@ -33,29 +35,32 @@ const systemMemoryBytes = 256 << 20
 /** The disk usage of a container that has written nothing, which consists of its directories and its log file. */
 const baseDiskUsage: ContainerDiskUsage = { rootBytes: 28_672, logBytes: 4_096 }
 
+/** What a kubelet has observed of its running containers, each by the ID of its run. */
+export interface Observation {
+  readonly programs: ReadonlyMap<string, ObservedUsage>
+  readonly cpu?: CpuUsage | undefined
+  /** The period over which `cpu` is averaged. */
+  readonly period: UsagePeriod
+}
+
 export class UsageMeter {
-  readonly #containers = new Map<string, { readonly atMs: number; readonly cpuSeconds: number }>()
+  readonly #containers = new Map<string, Counters>()
   #systemCpuSeconds = 0
   #atMs: number | undefined
 
-  /** Returns the node's current usage. `workByRun` is keyed by the ID of a container run. */
   sample(
     pods: readonly { readonly pod: Pod; view(name: string): ContainerView | undefined }[],
-    workByRun: ReadonlyMap<string, ObservedUsage>,
+    observation: Observation,
     nowMs: number
   ): NodeUsage {
     const seen = new Set<string>()
     const podUsages = pods.flatMap((worker): PodUsage[] => {
       const { pod } = worker
-      const containers = [
-        ...pod.spec.containers,
-        ...(pod.spec.initContainers ?? []),
-        ...(pod.spec.ephemeralContainers ?? [])
-      ].flatMap(container => {
+      const containers = containersOf(pod).flatMap(container => {
         const run = worker.view(container.name)?.run
         if (run?.phase !== 'running') return []
         seen.add(run.id)
-        return [this.#container(pod, container, run, workByRun.get(run.id) ?? noWork, nowMs)]
+        return [this.#container(pod, container, run, observation, nowMs)]
       })
       const { namespace = '', name = '', uid = '' } = pod.metadata
       const startedAtMs = Math.min(...containers.map(usage => usage.startedAtMs))
@@ -64,14 +69,15 @@ export class UsageMeter {
     for (const id of this.#containers.keys()) if (!seen.has(id)) this.#containers.delete(id)
     this.#systemCpuSeconds += (systemCores * (nowMs - (this.#atMs ?? nowMs))) / 1000
     this.#atMs = nowMs
+    const { runtime = noCalls } = observation.cpu ?? {}
     const systemUsage: ResourceUsage = {
-      cpuCores: systemCores,
-      cpuSeconds: this.#systemCpuSeconds,
+      cpuCores: systemCores + runtime.cores,
+      cpuSeconds: this.#systemCpuSeconds + runtime.seconds,
       memoryBytes: systemMemoryBytes
     }
     return {
       ...sumUsage([systemUsage, ...podUsages.flatMap(({ containers }) => containers)]),
-      atMs: nowMs,
+      atMs: observation.period.untilMs,
       windowMs: usageWindowMs,
       pods: podUsages,
       otherDiskBytes: 0
@@ -82,13 +88,21 @@ export class UsageMeter {
     pod: Pod,
     container: Container,
     run: { readonly id: string; readonly startedAtMs: number },
-    work: ObservedUsage,
+    { programs, cpu, period }: Observation,
     nowMs: number
   ): ContainerUsage {
-    const { cpuCores, memoryBytes } = usageOf(pod, container, work)
-    const before = this.#containers.get(run.id) ?? { atMs: run.startedAtMs, cpuSeconds: 0 }
-    const cpuSeconds = work.cpuSeconds ?? before.cpuSeconds + (cpuCores * Math.max(0, nowMs - before.atMs)) / 1000
-    this.#containers.set(run.id, { atMs: nowMs, cpuSeconds })
+    const work = programs.get(run.id) ?? noWork
+    const calls = cpu?.containers[run.id] ?? noCalls
+    const usageAt = (cores: number): ObservedUsage => usageOf(pod, container, work, { ...calls, cores })
+    // A young container is averaged over its life.
+    const lifeMs = Math.max(ageMsMin, period.untilMs - run.startedAtMs)
+    const { cpuCores, memoryBytes } = usageAt(calls.cores * Math.max(1, usageWindowMs / lifeMs))
+    const before = this.#containers.get(run.id) ?? { atMs: run.startedAtMs, cpuSeconds: 0, callSeconds: 0 }
+    const elapsedSeconds = Math.max(0, nowMs - before.atMs) / 1000
+    const callSeconds = Math.max(before.callSeconds, calls.seconds)
+    const recentCores = elapsedSeconds === 0 ? 0 : usageAt((callSeconds - before.callSeconds) / elapsedSeconds).cpuCores
+    const cpuSeconds = work.cpuSeconds ?? before.cpuSeconds + recentCores * elapsedSeconds
+    this.#containers.set(run.id, { atMs: nowMs, cpuSeconds, callSeconds })
     const { rootBytes = 0, logBytes = 0 } = work.written ?? {}
     const written = { rootBytes: baseDiskUsage.rootBytes + rootBytes, logBytes: baseDiskUsage.logBytes + logBytes }
     return { name: container.name, startedAtMs: run.startedAtMs, cpuCores, cpuSeconds, memoryBytes, written }
@@ -101,36 +115,26 @@ export const sumUsage = (usages: readonly ResourceUsage[]): ResourceUsage => ({
   memoryBytes: usages.reduce((sum, usage) => sum + usage.memoryBytes, 0)
 })
 
-export function usageOf({ metadata }: Pod, { name, resources }: Container, work: ObservedUsage): ObservedUsage {
-  const { annotations = {}, uid = '' } = metadata
-  const fraction = hashToFraction(`${uid}/${name}`)
+export function usageOf(pod: Pod, container: Container, work: ObservedUsage, calls = noCalls): ObservedUsage {
+  const { name, resources } = container
+  const fraction = hashToFraction(`${pod.metadata.uid ?? ''}/${name}`)
   const baseline = (request: string | undefined, minimum: number): number => {
     if (work.isWhole === true) return 0
     const amount = amountOf(request)
     return amount === undefined ? minimum * (1 + 9 * fraction) : amount * (0.1 + 0.2 * fraction)
   }
-  const cpu = amountOf(annotatedAmount(annotations[cpuAnnotation], name))
-  const memory = amountOf(annotatedAmount(annotations[memoryAnnotation], name))
+  const annotatedCores = amountOf(annotatedValue(pod, cpuUsageAnnotation, name))
+  const steadyCores = annotatedCores ?? work.cpuCores * calls.steadyShare
+  const leastCores = annotatedCores ?? Math.max(steadyCores, baseline(resources?.requests?.cpu, idleUsage.cpuCores))
+  const limitCores = calls.cores === 0 ? undefined : cpuSettingsOf(pod, container).limitCores
+  const memory = amountOf(annotatedValue(pod, memoryUsageAnnotation, name))
   return {
-    cpuCores: cpu ?? baseline(resources?.requests?.cpu, idleUsage.cpuCores) + work.cpuCores,
+    cpuCores: Math.max(leastCores, Math.min(steadyCores + calls.cores, limitCores ?? Number.POSITIVE_INFINITY)),
     memoryBytes: wholePages(memory ?? baseline(resources?.requests?.memory, idleUsage.memoryBytes) + work.memoryBytes)
   }
 }
 
 const wholePages = (bytes: number): number => Math.round(bytes / pageBytes) * pageBytes
-
-function annotatedAmount(text: string | undefined, container: string): string | undefined {
-  const items = (text ?? '').split(',').map(item => item.trim().split('='))
-  return (
-    items.find(([name, amount]) => name === container && amount !== undefined) ??
-    items.find(([, amount]) => amount === undefined)
-  )?.at(-1)
-}
-
-function amountOf(text: string | undefined): number | undefined {
-  const parsed = text ? parseQuantity(text) : undefined
-  return parsed?.ok === true ? Number(parsed.quantity.nano) / 1e9 : undefined
-}
 
 /** Hashes the text to a number between 0 and 1, so that a container's baseline stays constant. */
 function hashToFraction(text: string): number {

@@ -19,6 +19,7 @@ import {
   willRestart
 } from '../container-state-snapshot.js'
 import { addRecords, type ContainerRecord, updateRecord } from '../containers/container-spec-and-back-offs.js'
+import { applyCpuAnnotations, cpuAnnotationsOf } from '../containers/cpu-annotations.js'
 import { runHook } from '../containers/grace-periods-hooks-and-deletion.js'
 import { ContainerPauses } from '../containers/pause-containers-during-faults.js'
 import { exitOf, recoverContainerViews, viewsForNewSandbox } from '../containers/pod-state-recovery.js'
@@ -136,6 +137,7 @@ export class PodContainers {
       if (isPaused === true) this.#ensurePauses().adopt(config.id)
     }
     this.#recordMissedExits(reports)
+    if (reports.length > 0) this.#followCpuAnnotations('')
   }
 
   /** Records the containers that ran according to the pod's status, but ended while the kubelet was down. */
@@ -150,8 +152,13 @@ export class PodContainers {
     }
   }
 
-  /** Applies a change of the pod's spec. */
-  update(): void {
+  #followCpuAnnotations(before: string): void {
+    if (cpuAnnotationsOf(this.#pod) !== before) applyCpuAnnotations(this.#host, this.#pod, this.views)
+  }
+
+  /** Applies a change of the pod, which was `before` until now. */
+  update(before: Pod): void {
+    this.#followCpuAnnotations(cpuAnnotationsOf(before))
     addRecords(this.#records, this.#pod)
     for (const record of this.#records.values())
       if (updateRecord(record, this.#pod)) this.set(record.container.name, { retryAtMs: 0, waiting: undefined })
@@ -245,6 +252,7 @@ export class PodContainers {
       pendingOperation: undefined,
       retryAtMs: 0
     })
+    this.#followCpuAnnotations(cpuAnnotationsOf(request.pod))
     if (container.lifecycle?.postStart !== undefined && result.run.phase === 'running')
       yield* this.#postStart(record, result.run.id)
   }

@@ -5,6 +5,7 @@
 // the capacity. Until then the containers keep their previous resources, and a pod condition gives the reason.
 
 import type { Flow } from '../../../runtime/actor/index.js'
+import { cpuSettingsOf } from '../../container-environment/index.js'
 import type { Container, Pod, PodSpec, ResourceRequirements } from '../../kinds/index.js'
 import { sameQuantities, sameQuantity } from '../../object/index.js'
 import { containersOf, type PodView } from '../container-state-snapshot.js'
@@ -171,6 +172,7 @@ export class PodAllocation {
         resources: resourcesOf(pod, container)
       })
       if (!resized.ok) return this.#recordEvent(pod, 'ResizeError', 'error', resized.error.detail)
+      runtime.cpu?.configure(id, cpuSettingsOf(pod, container))
       this.#pendingRuns?.delete(name)
       this.#onResized()
     }

@@ -205,10 +205,11 @@ export class PodWorker {
   // Events -------------------------------------------------------------------------------------------
 
   update(pod: Pod): void {
-    const wasEdited = isEdited(this.#pod, pod)
+    const before = this.#pod
+    const wasEdited = isEdited(before, pod)
     this.#pod = pod
     this.#isStatusStale = true
-    this.containers.update()
+    this.containers.update(before)
     this.#sandbox.handlePodUpdate()
     if (wasEdited) this.#resync()
     this.#host.statuses.observe(this)

@@ -1,6 +1,7 @@
 // Defines the outcome of a probe or a lifecycle hook, and formats connection errors.
 
 import { joinHostPort } from '../../../runtime/std/index.js'
+import type { Overload } from '../container-runtime-interface.js'
 
 /**
  * A `warning` is a success with a message. An `error` means that the handler could not be run, so the container's
@@ -11,6 +12,8 @@ export interface HandlerOutcome {
   readonly output: string
   /** The status of an HTTP response that counts as a failure. */
   readonly statusCode?: number
+  /** Why the probe has timed out in the container's queue. */
+  readonly overload?: Overload
 }
 
 /** Extra time to wait beyond an operation's timeout, so that the reply that reports the timeout can arrive. */

@@ -31,14 +31,27 @@ interface ProbeEndpoint {
   readonly isPaused?: boolean
 }
 
+type HttpGet = NonNullable<LifecycleHandler['httpGet']>
+
+const timeoutText = 'context deadline exceeded (Client.Timeout exceeded while awaiting headers)'
+
+const urlOf = ({ scheme, path }: HttpGet, host: string, port: number): ProbeUrl => ({
+  scheme: scheme === 'HTTPS' ? 'https' : 'http',
+  host,
+  port,
+  path: encodePath(path || '/')
+})
+
+export const formatHttpTimeout = (get: HttpGet, address: string, port: number): string =>
+  `Get "${formatUrl(urlOf(get, address, port))}": ${timeoutText}`
+
 export function* probeHttp(
   host: PodHost,
-  get: NonNullable<LifecycleHandler['httpGet']>,
+  get: HttpGet,
   { address, port, timeoutMs, isPaused = false }: ProbeEndpoint,
   purpose: 'probe' | 'lifecycle'
 ): Flow<HandlerOutcome> {
-  const path = get.path === undefined || get.path === '' ? '/' : get.path
-  const first = { scheme: get.scheme === 'HTTPS' ? 'https' : 'http', host: address, port, path: encodePath(path) }
+  const first = urlOf(get, address, port)
   const headers = probeHeaders(get.httpHeaders ?? [], purpose, versionOf(host.gates))
   const deadlineMs = host.ctx.nowMs + timeoutMs
   let url: ProbeUrl = first
@@ -68,11 +81,7 @@ export function* probeHttp(
       // A timeout always concerns the response, because on this network a connection is established immediately or not
       // at all.
       const isTimeout = code === 'ETIMEDOUT' || code === 'timeout'
-      return failed(
-        isTimeout
-          ? 'context deadline exceeded (Client.Timeout exceeded while awaiting headers)'
-          : formatDialError(code, detail, url.host, url.port)
-      )
+      return failed(isTimeout ? timeoutText : formatDialError(code, detail, url.host, url.port))
     }
     const next = redirectStatuses.has(outcome.value.status)
       ? resolveRedirect(url, outcome.value.headers.location)

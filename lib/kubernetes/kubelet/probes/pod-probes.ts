@@ -208,7 +208,8 @@ export class PodProbes {
     if (probe === undefined) return
     const { pod, podIp } = this.#owner
     const startMs = this.#host.ctx.nowMs
-    const { result, output } = yield* runProbe(this.#host, { pod, container, id, podIp }, kind, probe)
+    const outcome = yield* runProbe(this.#host, { pod, container, id, podIp }, kind, probe)
+    const { result, output } = outcome
     this.#host.probeCounts.add(pod, container, kind, result, this.#host.ctx.nowMs - startMs)
     const run = this.#owner.view(container.name)?.run
     if (run?.id !== id || run.phase !== 'running') return
@@ -223,7 +224,7 @@ export class PodProbes {
       )
     }
     if (result === 'failure' || result === 'error') {
-      this.#owner.history.probeFailed(container, kind, probe, { result, output })
+      this.#owner.history.probeFailed(container, kind, probe, outcome)
       this.#owner.publishHold()
     }
     const current = this.#probes?.get(container.name)

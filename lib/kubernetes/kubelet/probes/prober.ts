@@ -12,7 +12,7 @@ import { injectedFaultNotice } from '../pod-faults.js'
 import type { PodHost } from '../pod-worker-dependencies.js'
 import { probeGrpc } from './grpc.js'
 import { formatDialError, type HandlerOutcome, replyGraceMs } from './handler-outcome.js'
-import { probeHttp } from './http.js'
+import { formatHttpTimeout, probeHttp } from './http.js'
 import type { ProbeKind } from './probe-state.js'
 import { simulatedOutcome } from './simulated.js'
 
@@ -36,6 +36,8 @@ export function* runProbe(host: PodHost, target: HandlerTarget, kind: ProbeKind,
   // The kernel accepts connections for a paused process, so its TCP probes pass.
   const isUnresponsive = (): boolean =>
     probe.tcpSocket === undefined && host.faults.pauses(target.pod, target.container)
+  const timedOut = isUnresponsive() ? undefined : yield* waitInQueue(host, target, probe, timeoutMs)
+  if (timedOut !== undefined) return timedOut
   if (hasSimulatedProbes(host, target.container)) {
     if (isUnresponsive()) yield* sleep('monotonic', timeoutMs)
     if (isUnresponsive())
@@ -49,6 +51,24 @@ export function* runProbe(host: PodHost, target: HandlerTarget, kind: ProbeKind,
   if (probe.grpc === undefined) return yield* runHandler(host, target, probe, timeoutMs, 'probe')
   const { port, service = '' } = probe.grpc
   return yield* probeGrpc(host, { address: target.podIp, port, service, timeoutMs })
+}
+
+/** A probe of a port waits behind the container's calls. Returns the failure if it times out there. */
+function* waitInQueue(
+  { runtime: { cpu } }: PodHost,
+  { container, id, podIp }: HandlerTarget,
+  { httpGet, tcpSocket, grpc }: Probe,
+  timeoutMs: number
+): Flow<HandlerOutcome | undefined> {
+  const socket = httpGet ?? tcpSocket ?? grpc
+  if (cpu === undefined || socket === undefined) return undefined
+  const { overload } = yield* cpu.awaitTurn(id, timeoutMs, tcpSocket !== undefined)
+  if (overload === undefined) return undefined
+  const port = Number(portNumber(container, socket.port))
+  const failure = { result: 'failure', overload } as const
+  if (httpGet !== undefined) return { ...failure, output: formatHttpTimeout(httpGet, podIp, port) }
+  if (tcpSocket !== undefined) return { ...failure, output: formatDialError('timeout', '', podIp, port) }
+  return { ...failure, output: `timeout: health rpc did not complete within ${formatGoDuration(timeoutMs)}` }
 }
 
 function modelledFailure(

@@ -1,8 +1,9 @@
 // Builds the arguments of a node's kubelet, shim and kube-proxy.
 
 import { withGateDefaults } from '../../feature-gates/index.js'
-import { clusterDnsIndex, defaultPoolName, standInLabel } from '../../names/index.js'
+import { clusterDnsIndex, defaultPoolName, nodeCapacityDefault, standInLabel } from '../../names/index.js'
 import { dnsAddress, serviceAddress } from '../../network/index.js'
+import { milliValue, quantity } from '../../object/index.js'
 import { apiserversOf, dnsStart, refTo } from '../actor-addresses.js'
 import type { ClusterConfig } from '../cluster-config.js'
 import { nodeIp, prefixesOf } from '../ip-addresses.js'
@@ -13,6 +14,8 @@ import { hasRuntimeOnDemand } from '../start-policy.js'
 import { threadGroupOf } from '../threads.js'
 import { timingOf } from '../timing.js'
 
+/** A node that offers pods no CPU still starts those that request none. */
+const coresMin = 0.1
 const leaseRenewMsMax = 10_000
 /**
  * Limits how many nodes renew their leases at once. With a thousand, many temporary objects would survive the garbage
@@ -20,7 +23,16 @@ const leaseRenewMsMax = 10_000
  */
 const leaseRenewalGroupMax = 100
 
-export const shimArgs = ({ images }: ClusterConfig) => ({ modules: images, dns: dnsStart })
+export function simulatedShimArgs(config: ClusterConfig, { capacity }: ClusterNode) {
+  const cores = milliValue(quantity(capacity.cpu ?? (nodeCapacityDefault.cpu as string))) / 1000
+  return { cpu: { cores: Math.max(coresMin, cores), ...timingOf(config).nodeCpu } }
+}
+
+export const shimArgs = (config: ClusterConfig, node: ClusterNode) => ({
+  ...simulatedShimArgs(config, node),
+  modules: config.images,
+  dns: dnsStart
+})
 
 export function kubeletArgs(config: ClusterConfig, environment: ClusterEnvironment, node: ClusterNode) {
   const { name: machine, index, taints, capacity, allocatable, configured } = node

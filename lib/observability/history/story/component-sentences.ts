@@ -1,6 +1,6 @@
 // Tells when components start and exit, and who leads.
 
-import { overloadSubject } from '../../../kubernetes/names/index.js'
+import { overloadSubject, podOverloadActions } from '../../../kubernetes/names/index.js'
 import type { ComponentEntry, DecisionEntry, WriteEntry } from '../../../runtime/trace/index.js'
 import { isOverloadEnd, leaderSubjects, overloadScopeOf, parseObjectName, type Recorded } from '../why/index.js'
 import type { ElapsedTime, Statement } from './sentence.js'
@@ -72,6 +72,7 @@ export function tellDecision(record: Recorded<DecisionEntry>, context: StoryCont
   const elapsed = () => context.sinceFault(record, { name: subject, words: 'it' })
   if (object === 'store') return tellElection(record, context)
   if (object === overloadSubject.object) return tellOverload(record, context)
+  if (object.startsWith('Pod/') && action.endsWith(podOverloadActions.began)) return tellPodOverload(record, context)
   if (object === 'store members') return { tone: 'plain', subject, text: `${name} has ${action}` }
   if (object === 'store resignations' && action === 'stepped down')
     return { ...lost, text: `${name} steps down as leader`, elapsed }
@@ -88,6 +89,19 @@ function tellOverload(record: Recorded<DecisionEntry>, context: StoryContext): S
   const state = entry.action === overloadSubject.changed ? 'still overloaded' : 'overloaded'
   const text = `${name} is ${state}${scope}: ${entry.why.reason}`
   return { tone: 'wrong', subject, text, elapsed: () => context.sinceFault(record) }
+}
+
+function tellPodOverload(record: Recorded<DecisionEntry>, context: StoryContext): Statement {
+  const { object: subject, action, why } = record.entry
+  const pod = `pod ${parseObjectName(subject).name}`
+  if (action.endsWith(podOverloadActions.ended))
+    return { tone: 'good', subject, text: `${pod} is no longer overloaded` }
+  return {
+    tone: 'wrong',
+    subject,
+    text: `${pod} is overloaded: ${why.reason}`,
+    elapsed: () => context.sinceFault(record)
+  }
 }
 
 function tellElection(record: Recorded<DecisionEntry>, context: StoryContext): Statement {

@@ -338,14 +338,15 @@ export class ExperimentRun {
 
   /** A probe's bounds are skipped if it has no report. So is each bound that has no verdict. */
   #checkBounds(reports: readonly ProbeReport[]): { readonly bounds: ExperimentCheck[]; readonly doubts: string[] } {
-    const isSimulated = this.#context.host.name === 'simulator'
+    const { host } = this.#context
+    const areCallsFree = host.name === 'simulator' && host.timing === 'quick'
     const bounds: ExperimentCheck[] = []
     const doubts: string[] = []
     for (const [index, probe] of this.#experiment.probes.entries()) {
       const report = reports[index]
       const misses = this.#misses.findDoubts({ of: 'calls', call: probe.call })
       const doubted = report && { ...report, doubts: [...report.doubts, ...misses.map(couldBeWorse)] }
-      const reasons = doubted === undefined ? [] : doubtsAboutBounds(probe, doubted, isSimulated)
+      const reasons = doubted === undefined ? [] : doubtsAboutBounds(probe, doubted, areCallsFree)
       const checks = checkProbeBounds(probe, this.#experiment.lineOf(probe.path), report)
       const gaps =
         report === undefined || checks.length === 0 ? [] : this.#gaps.findDoubts({ of: 'calls', call: probe.call })

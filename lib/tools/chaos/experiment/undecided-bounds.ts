@@ -18,8 +18,8 @@ interface Figure {
 const durationLimits = { worse: Number.MAX_SAFE_INTEGER, better: 0 }
 
 const singleCallDoubt = couldBeWorse('the run ended before its second call: lower `every`, or add a `wait` step')
-const simulatedLatencyDoubt = couldBeWorse(
-  'latency in the simulator does not include the time that a server computes: remove that bound, or run it on threads'
+const freeCallsDoubt = couldBeWorse(
+  'with quick timing, a simulated server computes in no time: remove that bound, or use the timing `kubernetes`'
 )
 
 /** Whether the bounds give different results between the measured value and the extreme one. */
@@ -36,10 +36,10 @@ function isOpen(figure: Figure, { couldBe, lostMs }: ProbeDoubt): boolean {
  * Returns, for each check of `checkProbeBounds` and in the same order, the reasons why it has no verdict. A check
  * without a reason has one.
  */
-export function doubtsAboutBounds(probe: ProbeWithBounds, report: ProbeReport, isSimulated = false): string[][] {
+export function doubtsAboutBounds(probe: ProbeWithBounds, report: ProbeReport, areCallsFree = false): string[][] {
   const doubts = report.calls < callsMin ? [singleCallDoubt, ...report.doubts] : report.doubts
-  // The API's work has a price in the simulator, but that of a container does not.
-  const latencyDoubts = isSimulated && typeof probe.call !== 'string' ? [...doubts, simulatedLatencyDoubt] : doubts
+  // The API's work has a price with either timing.
+  const latencyDoubts = areCallsFree && typeof probe.call !== 'string' ? [...doubts, freeCallsDoubt] : doubts
   const figures: Figure[] = [
     {
       bounds: probe.answered,

@@ -44,7 +44,9 @@ export function ProblemList({ problems }: { readonly problems: Problems }) {
       {selectProblems(bad, displayedMax).map(({ kind, text, detail }) => (
         <li key={text} title={detail}>
           {abbreviateLongWords(withoutCommands(text))}
-          {kind === 'requests' && detail !== undefined && <span class="soft">{abbreviateLongWords(detail)}</span>}
+          {(kind === 'requests' || kind === 'overloaded-pod') && detail !== undefined && (
+            <span class="soft">{abbreviateLongWords(detail)}</span>
+          )}
         </li>
       ))}
       {bad.length > displayedMax && <li>and {bad.length - displayedMax} more</li>}

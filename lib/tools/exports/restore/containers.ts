@@ -1,21 +1,23 @@
 // Gives each machine the containers that its exported pods had, so that its kubelet adopts them as after a restart.
 
-import type { ContainerStatus, Pod } from '../../../kubernetes/kinds/index.js'
-import type { ContainerReport } from '../../../kubernetes/kubelet/index.js'
+import type { ExistingContainer } from '../../../containers/simulated/index.js'
+import { cpuSettingsOf } from '../../../kubernetes/container-environment/index.js'
+import type { Container, ContainerStatus, Pod } from '../../../kubernetes/kinds/index.js'
 import { parseTime } from '../../../kubernetes/object/index.js'
 import type { ChildSpec, MachineSpec } from '../../../kubernetes/topology/index.js'
 import { hexHash } from '../../../kubernetes/volumes/index.js'
 import { containersIn } from '../pod-specs.js'
 
 /** Returns the pod's running containers, and the last run of each that waits to restart. */
-export function containerReportsOf(pod: Pod, nowMs: number): ContainerReport[] {
+export function containerReportsOf(pod: Pod, nowMs: number): ExistingContainer[] {
   const { podIP: ip, initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {}
   if (ip === undefined) return []
   const { namespace = '', name = '', uid = '' } = pod.metadata
   const identity = { namespace, name, uid, node: pod.spec.nodeName ?? '', ip, hostname: pod.spec.hostname ?? name }
   const timeMs = (time = ''): number => parseTime(time) ?? nowMs
-  const reportOf = (status: ContainerStatus): ContainerReport | [] => {
+  const reportOf = (status: ContainerStatus): ExistingContainer | [] => {
     const { running, terminated = status.lastState?.terminated } = status.state ?? {}
+    const container = containersIn(pod.spec).find(each => each.name === status.name) as Container | undefined
     const config = {
       id: status.containerID ?? `kabuki://${hexHash(uid, status.name)}`,
       pod: identity,
@@ -24,10 +26,11 @@ export function containerReportsOf(pod: Pod, nowMs: number): ContainerReport[] {
       init: initContainerStatuses.includes(status),
       image: status.image,
       imageId: status.imageID,
-      imageAsked: containersIn(pod.spec).find(container => container.name === status.name)?.image ?? ''
+      imageAsked: container?.image ?? ''
     }
     const startedAtMs = timeMs((running ?? terminated)?.startedAt)
-    if (running !== undefined) return { config, phase: 'running', startedAtMs, listensAtMs: 0, notes: [] }
+    const cpu = container && cpuSettingsOf(pod, container)
+    if (running !== undefined) return { config, cpu, phase: 'running', startedAtMs, listensAtMs: 0, notes: [] }
     if (terminated === undefined) return []
     const { exitCode, reason, finishedAt } = terminated
     const exit = { atMs: timeMs(finishedAt), exitCode, ...(reason !== undefined && { reason }) }
@@ -36,10 +39,11 @@ export function containerReportsOf(pod: Pod, nowMs: number): ContainerReport[] {
   return [...initContainerStatuses, ...containerStatuses].flatMap(reportOf)
 }
 
-export function withContainers(machine: MachineSpec, containers: readonly ContainerReport[]): MachineSpec {
+export function withContainers(machine: MachineSpec, containers: readonly ExistingContainer[]): MachineSpec {
   const change = (child: ChildSpec): ChildSpec => {
     const { onDemand: _, ...eager } = child
-    if (child.actor === 'simulated-shim') return { ...eager, args: { containers }, countsRestarts: true }
+    if (child.actor === 'simulated-shim')
+      return { ...eager, args: { ...(child.args as object), containers }, countsRestarts: true }
     if (child.actor === 'containers') return eager
     if (child.actor !== 'kubelet') return child
     return { ...child, args: { ...(child.args as object), hasRuntimeOnDemand: false, inheritsPods: true } }
