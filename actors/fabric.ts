@@ -22,7 +22,9 @@ import {
   type NodeRuleWrite,
   portTimeoutMs,
   routeToDashboard,
-  ServiceRouter
+  ServiceRouter,
+  type SpreadProtocol,
+  spreadCalls
 } from '../lib/kubernetes/fabric/index.js'
 import { type RouterProtocol, type RouteTable, routerPort } from '../lib/kubernetes/network/index.js'
 import type { ProxyDecision, ProxyMode } from '../lib/kubernetes/proxy/index.js'
@@ -33,7 +35,7 @@ import type { ClusterDnsProtocol } from './dns.js'
 import type { KubeProxyProtocol } from './kube-proxy.js'
 import type { Revisable, SupervisorProtocol } from './supervisor.js'
 
-export interface FabricProtocol extends SocketsOwner, BackendWaiter, Revisable<FabricArgs> {
+export interface FabricProtocol extends SocketsOwner, BackendWaiter, SpreadProtocol, Revisable<FabricArgs> {
   /**
    * A kube-proxy writes its node's rules. It is rejected if the node is unknown, or if the first write is not complete.
    */
@@ -117,6 +119,10 @@ export const fabric: Actor<FabricProtocol, FabricArgs, FabricState, 'retry'> = {
       return undefined
     },
     listDecisions: (ctx, { nodes }, { target }) => nodes.rulesOf(ctx.from)?.decisions.list(target) ?? [],
+    spreadCalls: (_ctx, { args, nodes }, { rule }) => ({
+      spreads: spreadCalls(nodes.all, rule),
+      triesOthers: args.proxyMode === 'userspace'
+    }),
     backendsListened: (_ctx, { listeners }, { names }) => listeners.handleBackendsListening(names),
     revise(_ctx, state, args) {
       state.args = args

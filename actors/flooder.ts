@@ -1,5 +1,5 @@
 // The flooder actor sends the requests of all `flood` faults, and counts their results. It starts with the first flood.
-// The logic is in lib/kubernetes/flood.
+// The logic is in lib/kubernetes/flood and lib/tools/chaos/service-flood.
 
 import {
   Flood,
@@ -8,7 +8,8 @@ import {
   floodMetrics,
   NodeClients
 } from '../lib/kubernetes/flood/index.js'
-import { type Actor, type Context, reject } from '../lib/runtime/actor/index.js'
+import { type Actor, type Context, type JoinProtocol, ParallelFlows, reject } from '../lib/runtime/actor/index.js'
+import { ServiceFlood } from '../lib/tools/chaos/service-flood/index.js'
 
 export interface FlooderArgs {
   /** Whether the clients on the nodes run in this actor's thread. */
@@ -19,17 +20,19 @@ export interface FlooderArgs {
 
 interface FlooderState {
   /** The floods by ID, oldest first. */
-  readonly floods: Map<string, Flood>
+  readonly floods: Map<string, Flood | ServiceFlood>
   readonly nodeClients: NodeClients
+  readonly joins: ParallelFlows
 }
 
 const endedFloodsMax = 100
 const noFloods: FloodPlan = { floods: [], stoppedNodes: [] }
 
-export const flooder: Actor<FlooderProtocol, FlooderArgs, FlooderState> = {
+export const flooder: Actor<FlooderProtocol & JoinProtocol, FlooderArgs, FlooderState> = {
   name: 'flooder',
   init(ctx, { sharesThread, faults }) {
-    const state: FlooderState = { floods: new Map(), nodeClients: new NodeClients(ctx, sharesThread) }
+    const joins = new ParallelFlows(ctx, deferred => ctx.reply(deferred, undefined))
+    const state: FlooderState = { floods: new Map(), nodeClients: new NodeClients(ctx, sharesThread), joins }
     // A host reads the results without a message, so looking at them does not change a simulated run.
     ctx.onInspect(report => {
       report.faultResults = Object.fromEntries([...state.floods].map(([id, { tally }]) => [id, tally.results]))
@@ -39,11 +42,12 @@ export const flooder: Actor<FlooderProtocol, FlooderArgs, FlooderState> = {
   },
   on: {
     setFaults: (ctx, state, { faults }) => follow(ctx, state, faults),
+    join: (ctx, { joins }, id) => joins.join(id, () => ctx.defer()),
     awaitStart(ctx, { floods }, { id }) {
       const flood = floods.get(id)
       if (flood?.hasEnded !== false) return reject('unknown', `the flood ${id} is not active`)
       const reply = ctx.defer()
-      flood.onStart(problem => ctx.reply(reply, { problem }))
+      flood.start.listen(problem => ctx.reply(reply, { problem }))
       return reply
     }
   },
@@ -51,14 +55,20 @@ export const flooder: Actor<FlooderProtocol, FlooderArgs, FlooderState> = {
   down: (ctx, { nodeClients }, address) => void ctx.run(nodeClients.handleExit(address))
 }
 
-function follow(ctx: Context<FlooderProtocol>, { floods, nodeClients }: FlooderState, plan = noFloods): void {
+function follow(ctx: Context<unknown>, { floods, nodeClients, joins }: FlooderState, plan = noFloods): void {
   const ids = new Set(plan.floods.map(({ id }) => id))
   for (const [id, flood] of floods) if (!ids.has(id)) flood.end()
   const stopped = new Set(plan.stoppedNodes)
-  nodeClients.setNodes(new Set(plan.floods.flatMap(({ nodes = [] }) => nodes).filter(node => !stopped.has(node))))
+  const senders = plan.floods.flatMap(spec => ('service' in spec ? [] : (spec.nodes ?? [])))
+  nodeClients.setNodes(new Set(senders.filter(node => !stopped.has(node))))
+  for (const flood of floods.values()) if (flood instanceof ServiceFlood && !flood.hasEnded) flood.follow(plan)
   for (const spec of plan.floods) {
     if (floods.get(spec.id)?.hasEnded === true) floods.delete(spec.id)
-    if (!floods.has(spec.id)) floods.set(spec.id, new Flood(ctx, spec, nodeClients))
+    if (floods.has(spec.id)) continue
+    floods.set(
+      spec.id,
+      'service' in spec ? new ServiceFlood(ctx, spec, plan, joins) : new Flood(ctx, spec, nodeClients)
+    )
   }
   const ended = [...floods.keys()].filter(id => !ids.has(id))
   for (const id of ended.slice(0, -endedFloodsMax)) floods.delete(id)

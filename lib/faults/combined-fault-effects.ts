@@ -3,7 +3,7 @@
 // not need to know which fault that is.
 
 import type { ApiRule } from '../kubernetes/apiserver/index.js'
-import type { FloodSpec } from '../kubernetes/flood/index.js'
+import type { FloodSpec, ServiceFloodSpec } from '../kubernetes/flood/index.js'
 import type { PodFault, ShutdownGrace, StarvedResource } from '../kubernetes/kubelet/index.js'
 import type { ClockCondition, DiskCondition, LinkCondition, TrafficRule } from '../runtime/actor/index.js'
 import type { ComponentConditions } from './down-and-paused-actors.js'
@@ -36,7 +36,7 @@ export interface FaultConditions {
   readonly pods: PodFault[]
   /** The active API rules, oldest first. */
   readonly api: ApiRule[]
-  readonly floods: FloodSpec[]
+  readonly floods: (FloodSpec | ServiceFloodSpec)[]
 }
 
 export const emptyConditions = (): FaultConditions => ({

@@ -1,6 +1,7 @@
 // The type of a catalogue entry. An entry holds all that is special about a kind of fault: its targets and options, its
 // start, its lasting effects, its end and its result. The injector and the hosts know no kind by name.
 
+import type { FloodedService } from '../kubernetes/flood/index.js'
 import type { FaultConditions } from './combined-fault-effects.js'
 import type { PlacedComponent } from './down-and-paused-actors.js'
 import type { FaultBase } from './fault.js'
@@ -13,7 +14,7 @@ import type { FaultTopology, PodInfo } from './targets/topology.js'
 export type TargetType =
   | 'part' // Machines, threads and actors.
   | 'component' // Like `'part'`, but the fault rejects a whole node.
-  | 'apiserver' // The `fromNodes` option also fills `clients`.
+  | 'server' // API servers or a Service. The `fromNodes` option also fills `clients`.
   | 'part or pod'
   | 'part or nothing'
   | 'rule' // The ID of an API rule.
@@ -140,6 +141,8 @@ export interface AffectedTargets {
   readonly selections: readonly PodSelection[]
   /** The nodes from which a flood is sent. */
   readonly clients?: readonly string[]
+  /** A Service, and the API servers at which it can be looked up. */
+  readonly service?: FloodedService & { readonly apiservers: readonly string[] }
 }
 
 export interface ComponentTarget {

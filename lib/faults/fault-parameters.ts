@@ -67,7 +67,7 @@ const parametersByTargetType: Readonly<Record<TargetType, readonly (readonly [na
       'a store member, apiserver, controller-manager, scheduler, kubelet, kube-proxy or control plane machine, by name, role or glob'
     ]
   ],
-  apiserver: [['apiserver', "apiserver, one of several by name, or '*/apiserver' for all"]],
+  server: [['target', "service/[NAMESPACE/]NAME[:PORT], apiserver, one of several by name, or '*/apiserver' for all"]],
   'part or pod': [['target', `${componentsHelp}; ${podsHelp}`]],
   machine: [['machine', machinesHelp]],
   'pod or machine': [['target', `${machinesHelp}; ${podsHelp}`]],

@@ -3,7 +3,7 @@
 
 import type { FloodPlan, FloodResults } from '../kubernetes/flood/index.js'
 import { flooderActor as flooder } from '../kubernetes/names/index.js'
-import { type ActorInspection, ask, type Flow, type Ref } from '../runtime/actor/index.js'
+import { type ActorInspection, ask, type Flow, machineOf, type Ref } from '../runtime/actor/index.js'
 import type { FaultConditions } from './combined-fault-effects.js'
 import type { FaultHitCounts } from './injector-backend-interface.js'
 
@@ -54,7 +54,12 @@ export class FloodControl {
 }
 
 /** A client on a node stands for a pod, so it runs while the shim that holds the node's containers does. */
-function planOf({ floods, parts }: FaultConditions): FloodPlan {
-  const nodes = new Set(floods.flatMap(flood => flood.nodes ?? []))
-  return { floods, stoppedNodes: [...nodes].filter(node => parts[`${node}/shim`] !== undefined) }
+function planOf({ floods, parts, unpowered, links, traffic }: FaultConditions): FloodPlan {
+  if (!floods.some(flood => 'service' in flood)) {
+    const nodes = new Set(floods.flatMap(flood => flood.nodes ?? []))
+    return { floods, stoppedNodes: [...nodes].filter(node => parts[`${node}/shim`] !== undefined) }
+  }
+  const stoppedNodes = Object.keys(parts).flatMap(address => (address.endsWith('/shim') ? machineOf(address) : []))
+  const pausedNodes = stoppedNodes.filter(node => parts[`${node}/shim`]?.isDown !== true)
+  return { floods, stoppedNodes, network: { silentNodes: [...pausedNodes, ...unpowered], links, traffic } }
 }

@@ -12,6 +12,7 @@ import { formatLines, formatNames, formatSides } from './message-formatting.js'
 import { isExactName } from './targets/components.js'
 import { matchesPodTerm, podKeyOf, selectionMatcher, selectionOf } from './targets/pods.js'
 import { resolveTargets } from './targets/resolve.js'
+import { isServiceTarget, parseServiceTarget, serviceKeyOf } from './targets/services.js'
 import { type PodTerm, parseTarget } from './targets/syntax.js'
 import type { FaultTopology, PodInfo } from './targets/topology.js'
 import { healableUnitsOf, withoutComponents, withoutUnits } from './targets-left-after-healing.js'
@@ -55,6 +56,8 @@ export function planHealingWithoutTopology(
     }
   const named = activeFaults.find(({ id }) => id === first && second === undefined)
   if (named !== undefined) return planEnding([named])
+  if (action === 'heal' && second === undefined && isServiceTarget(first))
+    return planServiceHealing(first, activeFaults)
   const target = parseTarget(first)
   return target.of === 'pods' && second === undefined
     ? planPodHealing(action, first, target.pods, activeFaults, currentPods)
@@ -156,6 +159,13 @@ const planEnding = (faultsToEnd: readonly ActiveFault[]): HealingPlan => ({
   faultsToEnd,
   hit: faultsToEnd[0]?.hit ?? noTargets
 })
+
+function planServiceHealing(text: string, activeFaults: readonly ActiveFault[]): HealingPlan {
+  const key = serviceKeyOf(parseServiceTarget(text))
+  const floods = activeFaults.filter(({ hit }) => hit.service !== undefined && serviceKeyOf(hit.service) === key)
+  if (floods.length > 0) return planEnding(floods)
+  throw new FaultError(`no active fault names ${text}: \`kabuki chaos list\` shows them`, ['targets', 0])
+}
 
 function planRelease(rule: string | undefined, activeFaults: readonly ActiveFault[]): HealingPlan {
   const ids = activeFaults.filter(({ fault }) => hasTrait(fault, 'rule')).map(({ id }) => id)

@@ -46,7 +46,7 @@ export {
 } from './injector-backend-interface.js'
 export { volumeConditionOf } from './kinds/disk-faults.js'
 export { downtimeMsOf } from './kinds/kill.js'
-export { podMatcher, routeBetween, type TrafficPeer } from './link-fault-effects.js'
+export { podMatcher, type Route, routeBetween, routeFinder, type TrafficPeer } from './link-fault-effects.js'
 export { formatNames } from './message-formatting.js'
 export { KubeletConditions } from './node-pressure-and-shutdown.js'
 export { bootRequestFor } from './node-reboot-detection.js'

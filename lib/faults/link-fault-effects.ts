@@ -48,19 +48,31 @@ export function podMatcher(rules: readonly TrafficRule[]): (pod: LabelledPod) =>
 /** The name of a machine, `outside`, or a pod that has its own address. */
 export type TrafficPeer = string | (LabelledPod & { readonly node: string })
 
+export interface Route {
+  readonly out: LinkCondition
+  readonly back: LinkCondition
+}
+
+interface LinkFaults {
+  readonly links: Readonly<Record<string, LinkCondition>>
+  readonly traffic: readonly TrafficRule[]
+}
+
 /**
- * Returns the conditions in both directions between two peers. Simulated sockets use this, because they send no real
- * traffic.
+ * Returns a function that finds the conditions in both directions between two peers. Simulated sockets and floods of a
+ * Service use this, because they send no real traffic.
  */
-export function routeBetween(
-  { links, traffic }: Pick<FaultConditions, 'links' | 'traffic'>,
-  from: TrafficPeer,
-  to: TrafficPeer
-): { readonly out: LinkCondition; readonly back: LinkCondition } {
+export function routeFinder({ links, traffic }: LinkFaults): (from: TrafficPeer, to: TrafficPeer) => Route {
   const groupsOf = podMatcher(traffic)
   const endOf = (peer: TrafficPeer): LinkEnd => (typeof peer === 'string' ? [peer] : [peer.node, ...groupsOf(peer)])
   const between = (a: LinkEnd, b: LinkEnd): LinkCondition =>
     conditionBetween(links[`${a[0]}>${b[0]}`], traffic, a, b) ?? {}
-  const [source, destination] = [endOf(from), endOf(to)]
-  return { out: between(source, destination), back: between(destination, source) }
+  return (from, to) => {
+    const source = endOf(from)
+    const destination = endOf(to)
+    return { out: between(source, destination), back: between(destination, source) }
+  }
 }
+
+export const routeBetween = (faults: LinkFaults, from: TrafficPeer, to: TrafficPeer): Route =>
+  routeFinder(faults)(from, to)

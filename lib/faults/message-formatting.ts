@@ -3,6 +3,7 @@
 import { firstLines, firstNames, formatDuration } from '../runtime/std/index.js'
 import type { FaultBase } from './fault.js'
 import type { AffectedTargets, ResolvedFault } from './fault-kind-definition.js'
+import { serviceKeyOf } from './targets/services.js'
 
 const listedMax = 12
 
@@ -24,7 +25,8 @@ export const formatUntil = ({ id, fault: { forMs } }: ResolvedFault): string =>
 export const formatLinkEnds = ({ targets: [first, other = 'all others'] }: FaultBase): string => `${first} and ${other}`
 
 /** Returns the names of the affected targets, in target syntax. For a link, these are the names at its first end. */
-export function affectedNames({ parts, machines, sides, pods, selections }: AffectedTargets): string[] {
+export function affectedNames({ parts, machines, sides, pods, selections, service }: AffectedTargets): string[] {
+  if (service !== undefined) return [serviceKeyOf(service)]
   if (sides[0].length > 0) return [...sides[0]]
   const affectedPods =
     pods.length > 0 ? pods : selections.map(({ namespace, name, selector }) => ({ namespace, name: name ?? selector }))

@@ -38,7 +38,7 @@ type Scope = NonNullable<FaultVariant['on']> | 'network' | 'nothing'
 /** The scopes of a variant that has none. Any other type of target is a machine. */
 const scopesByTargetType: Partial<Record<TargetType, readonly Scope[]>> = {
   component: ['actor'],
-  apiserver: ['actor'],
+  server: ['actor'],
   link: ['machine', 'pair', 'network'],
   pod: ['pod'],
   'future pod': ['pod'],

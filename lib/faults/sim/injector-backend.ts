@@ -82,6 +82,9 @@ function schedule(setTimer: (run: () => void) => void, steps: () => FaultSteps<u
   }
 }
 
+const isFreeShim = ({ actor, args }: PlannedMachine['children'][number]): boolean =>
+  actor === 'simulated-shim' && (args as { readonly cpu: { readonly isFree?: boolean } }).cpu.isFree === true
+
 export class SimulatedHost implements FaultHost {
   readonly #options: SimulatedHostOptions
   readonly #components: SimulatedComponentFaults
@@ -137,6 +140,7 @@ export class SimulatedHost implements FaultHost {
       machines: machinesOf(this.#machines, name => this.#applied.gone.includes(name)),
       parts: this.parts(),
       runtimes: ['simulated'],
+      areCallsFree: this.#machines.some(({ children }) => children.some(isFreeShim)),
       pods: [],
       ...(isNemesis && { corruptsAnyStoreFile: true })
     })

@@ -9,6 +9,7 @@ import { formatNames } from '../message-formatting.js'
 import { checkManagerLeads, resolveComponents } from './components.js'
 import { reachableLinksOf, targetNamesOf, withExternalNodes } from './external-nodes.js'
 import { isPodKey, podKeyOf, resolvePods, selectionOf } from './pods.js'
+import { isServiceTarget, parseServiceTarget } from './services.js'
 import { isGlob, isLabelTarget, type PodTerm, parseTarget } from './syntax.js'
 import type { FaultTopology, PodInfo, TopologyQuery } from './topology.js'
 
@@ -19,6 +20,7 @@ type TargetedFault = FaultBase & {
   readonly oneWay?: boolean
   readonly stayDown?: boolean
   readonly fromNodes?: boolean
+  readonly namespace?: string
 }
 type TargetingRules = Pick<
   FaultKind,
@@ -52,6 +54,13 @@ export function resolveTargets(
     }
   }
   if (kind.targetType === 'machine' || kind.targetType === 'node') return { ...noTargets, machines: machinesAt(0) }
+  const nodes = localTopology.machines.filter(({ isNode }) => isNode)
+  const clients = fault.fromNodes === true && { clients: nodes.map(({ name }) => name) }
+  if (kind.targetType === 'server' && isServiceTarget(fault.targets[0])) {
+    const apiservers = topology.parts.filter(({ role }) => role === 'apiserver').map(({ address }) => address)
+    const service = parseServiceTarget(fault.targets[0] as string, fault.namespace)
+    return { ...noTargets, service: { ...service, apiservers }, ...clients }
+  }
   return withTargetPath(0, () => {
     const target = parseTarget(fault.targets[0] as string)
     if (target.of === 'pods') return resolvePodTargets(kind, fault, target.pods, topology)
@@ -64,9 +73,7 @@ export function resolveTargets(
       machinesOnly: false
     })
     if (kind.needsRunningComponent?.(fault) === true) for (const { name } of parts) checkManagerLeads(name, topology)
-    const hit = { ...noTargets, parts: applyPick(fault, parts, ({ name }) => name) }
-    if (fault.fromNodes !== true) return hit
-    return { ...hit, clients: localTopology.machines.filter(({ isNode }) => isNode).map(({ name }) => name) }
+    return { ...noTargets, parts: applyPick(fault, parts, ({ name }) => name), ...clients }
   })
 }
 

@@ -10,6 +10,8 @@ export interface FaultTopology {
   readonly runtimes?: readonly RuntimeName[]
   /** The runtimes whose containers the host cannot pause. */
   readonly unpausable?: readonly RuntimeName[]
+  /** True if calls take no CPU time, as with quick timing. */
+  readonly areCallsFree?: boolean
   /** Empty unless pods were requested. */
   readonly pods: readonly PodInfo[]
   /** Why the requested pods could not be listed. */

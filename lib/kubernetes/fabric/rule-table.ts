@@ -75,6 +75,10 @@ export class RuleTable {
     return this.#byName.get(name) ?? { revision: this.#revision ?? 0 }
   }
 
+  spread(rule: ProxyRule): ReturnType<Balancer['spread']> {
+    return this.#balancer.spread(rule)
+  }
+
   route(rule: ProxyRule, client: string, isInternal: boolean, nowMs: number): ConnectionRoute {
     const choice = this.#balancer.choose(rule, client, isInternal, nowMs)
     this.decisions.record(nowMs, client, rule, choice)

@@ -3,13 +3,15 @@
 // Every request that is due on a running client is counted, either as sent or as skipped. After the flood's end,
 // its open requests still finish, but none is retried, and its watches are closed.
 
-import { type Context, type Flow, type FlowHandle, type Source, sleep } from '../../runtime/actor/index.js'
+import { type Context, type Flow, type FlowHandle, machineOf, type Source, sleep } from '../../runtime/actor/index.js'
 import { type ApiRequest, BackOff } from '../client/index.js'
 import { type Attempt, type AttemptResult, attempt, drain, isRetryable, isSuccess, openWatch } from './attempt.js'
 import { FloodMeter } from './metrics.js'
 import type { NodeClients } from './node-clients.js'
 import type { FloodSpec } from './protocol.js'
+import { type Rate, timeOfCount } from './rate.js'
 import { FloodRequests } from './requests.js'
+import { FloodStart } from './start.js'
 import { findSubjects, recordLatest, type Subject } from './subjects.js'
 import { Tally } from './tally.js'
 
@@ -19,7 +21,7 @@ const openRequestsMax = 10_000
 const openBytesMax = 256 << 20
 const createdObjectsMax = 100_000
 const createdBytesMax = 256 << 20
-const backoffMsMax = 30_000
+export const backoffMsMax = 30_000
 /** These are the limits of client-go's reflector. */
 const rewatchLimits = { baseMs: 800, maxMs: 30_000 }
 /** A fixed number of watches is opened over this time. */
@@ -41,13 +43,12 @@ interface Call {
 export class Flood {
   readonly tally = new Tally()
   readonly meter: FloodMeter
+  readonly start = new FloodStart()
   readonly #ctx: Context<unknown>
   readonly #spec: FloodSpec
   readonly #nodeClients: NodeClients
   /** The flows that stop when the flood ends. */
   readonly #flows = new Set<FlowHandle>()
-  readonly #startListeners: ((problem: string | undefined) => void)[] = []
-  #start: { readonly problem: string | undefined } | undefined
   #requests!: FloodRequests
   #subjects: readonly Subject[] = []
   #writes = 0
@@ -67,22 +68,11 @@ export class Flood {
     return this.#hasEnded
   }
 
-  /** Calls the listener once the flood sends requests, or with the reason why it cannot. */
-  onStart(listener: (problem: string | undefined) => void): void {
-    if (this.#start === undefined) this.#startListeners.push(listener)
-    else listener(this.#start.problem)
-  }
-
   end(): void {
     this.#hasEnded = true
-    this.#reportStart(undefined)
+    this.start.report(undefined)
     for (const flow of this.#flows) flow.cancel()
     this.#flows.clear()
-  }
-
-  #reportStart(problem: string | undefined): void {
-    this.#start ??= { problem }
-    for (const listener of this.#startListeners.splice(0)) listener(problem)
   }
 
   #runUntilEnd(flow: Flow<void>): void {
@@ -98,24 +88,24 @@ export class Flood {
 
   *#run(): Flow<void> {
     const subjects = yield* findSubjects(this.#spec)
-    if (typeof subjects === 'string') return this.#reportStart(subjects)
+    if (typeof subjects === 'string') return this.start.report(subjects)
     this.#subjects = subjects.objects
     this.#requests = new FloodRequests(this.#spec, subjects)
-    this.#reportStart(undefined)
+    this.start.report(undefined)
     const { load, nodes = [undefined] } = this.#spec
-    if ('rate' in load) return yield* this.#sendAtRate(load.rate, nodes)
+    if ('rate' in load) return yield* this.#sendAtRate(load, nodes)
     const count = load.watchers * nodes.length
     for (let index = 0; index < count; index++)
       this.#runUntilEnd(this.#keepWatching(nodes[index % nodes.length], (index * watchersStartMs) / count))
   }
 
   /** The clients take turns, so their requests are evenly spread. */
-  *#sendAtRate(rate: number, nodes: readonly (string | undefined)[]): Flow<void> {
+  *#sendAtRate(schedule: Rate, nodes: readonly (string | undefined)[]): Flow<void> {
     const ctx = this.#ctx
-    const intervalMs = 1000 / (rate * nodes.length)
+    const intervalMs = 1000 / (schedule.rate * nodes.length)
     const firstMs = ctx.nowMs + Math.min(1000, intervalMs) * ctx.random()
     for (let index = 0; ; index++) {
-      const waitMs = firstMs + index * intervalMs - ctx.nowMs
+      const waitMs = firstMs + timeOfCount(schedule, index / nodes.length) - ctx.nowMs
       if (waitMs > 0) yield* sleep('monotonic', waitMs)
       const node = nodes[index % nodes.length]
       if (!this.#isRunning(node)) continue
@@ -223,7 +213,12 @@ export class Flood {
     const sent = { apiserver: apiservers[call.turn % apiservers.length] as string, request, timeoutMs }
     const startedMs = this.#ctx.nowMs
     const result = yield* verb === 'watch' ? this.#attemptWatch(call, sent) : this.#attemptRequest(call, sent)
-    this.meter.observe(sent, result, this.#ctx.nowMs - startedMs, call.isRetry)
+    this.meter.observe(
+      { host: machineOf(sent.apiserver), method: request.method },
+      result,
+      this.#ctx.nowMs - startedMs,
+      call.isRetry
+    )
     return result
   }
 

@@ -1,6 +1,5 @@
 // Keeps client-go's metrics for the attempts of one flood. The label `fault` has the flood's ID.
 
-import { machineOf } from '../../runtime/actor/index.js'
 import {
   CounterVector,
   counterFamily,
@@ -8,7 +7,12 @@ import {
   histogramFamily,
   type MetricFamily
 } from '../../runtime/std/index.js'
-import type { Attempt, AttemptResult } from './attempt.js'
+import type { AttemptResult } from './attempt.js'
+
+interface Destination {
+  readonly host: string
+  readonly method: string
+}
 
 const durationBoundsSeconds = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2, 4, 8, 15, 30, 60]
 
@@ -22,20 +26,19 @@ export class FloodMeter {
     this.#fault = fault
   }
 
-  observe({ apiserver, request: { method } }: Attempt, result: AttemptResult, tookMs: number, isRetry: boolean): void {
+  observe({ host, method }: Destination, result: AttemptResult, tookMs: number, isRetry: boolean, count = 1): void {
     const code = result.code === 0 ? '<error>' : String(result.code)
     const fault = this.#fault
-    const host = machineOf(apiserver)
-    this.requests.add({ code, fault, host, method })
-    this.durations.observe({ fault, host, verb: method }, tookMs)
-    if (isRetry) this.retries.add({ code, fault, host, verb: method })
+    this.requests.add({ code, fault, host, method }, count)
+    this.durations.observe({ fault, host, verb: method }, tookMs, count)
+    if (isRetry) this.retries.add({ code, fault, host, verb: method }, count)
   }
 }
 
 export const floodMetrics = (meters: readonly FloodMeter[]): MetricFamily[] => [
   counterFamily(
     'rest_client_requests_total',
-    'Requests to the API servers, by their result.',
+    'Requests that were sent, by their result.',
     meters.flatMap(({ requests }) => requests.samples())
   ),
   counterFamily(

@@ -1,15 +1,37 @@
 // Defines what a host tells the flooder actor, and the results that it keeps.
 
+import type { LinkCondition, TrafficRule } from '../../runtime/actor/index.js'
 import type { Resource } from '../client/index.js'
+import type { Rate } from './rate.js'
 
 export type FloodVerb = 'get' | 'list' | 'watch' | 'create' | 'update' | 'patch'
 
-export interface FloodSpec {
+export interface FloodClients {
   /** The ID of the fault. */
   readonly id: string
   readonly apiservers: readonly string[]
   /** Each of these nodes has a client. Without them, there is one client outside the cluster. */
   readonly nodes?: readonly string[] | undefined
+  readonly timeoutMs: number
+  readonly retries: number
+  /** The wait before the first retry. Without it, a client retries at once. */
+  readonly backoffMs?: number | undefined
+}
+
+export interface FloodedService {
+  readonly namespace: string
+  readonly name: string
+  /** The default is the first TCP port. */
+  readonly port?: number | undefined
+}
+
+export interface ServiceFloodSpec extends FloodClients {
+  readonly service: FloodedService
+  readonly load: Rate
+}
+
+/** A flood of the API. */
+export interface FloodSpec extends FloodClients {
   readonly verb: FloodVerb
   /** A custom resource has only its names, and is looked up when the flood starts. */
   readonly resource: Resource | Pick<Resource, 'group' | 'plural'>
@@ -22,17 +44,23 @@ export interface FloodSpec {
   readonly sizeBytes: number
   readonly user: string
   /** Each client sends `rate` requests a second, or holds this many watches open. */
-  readonly load: { readonly rate: number } | { readonly watchers: number }
-  readonly timeoutMs: number
-  readonly retries: number
-  /** The wait before the first retry. Without it, a client retries at once. */
-  readonly backoffMs?: number | undefined
+  readonly load: Rate | { readonly watchers: number }
 }
 
 export interface FloodPlan {
-  readonly floods: readonly FloodSpec[]
+  readonly floods: readonly (FloodSpec | ServiceFloodSpec)[]
   /** The nodes on which no client can run, because they are down or paused. */
   readonly stoppedNodes: readonly string[]
+  /** This is present while a Service is flooded. */
+  readonly network?: FloodNetwork | undefined
+}
+
+/** The faults that lie between the clients and the pods. */
+export interface FloodNetwork {
+  /** The nodes that neither serve nor refuse a call, because they are paused or have no power. */
+  readonly silentNodes: readonly string[]
+  readonly links: Readonly<Record<string, LinkCondition>>
+  readonly traffic: readonly TrafficRule[]
 }
 
 /** `sent` is the sum of the next five counts. A request that was retried counts once, by its last attempt. */

@@ -1,4 +1,5 @@
-// Counts the requests of one flood by their result, and keeps their latencies.
+// Counts the requests of one flood by their result, and keeps their latencies. A flow's counts have
+// fractions, which are rounded so that the results still add up.
 
 import { type AttemptResult, isRetryable, isSuccess } from './attempt.js'
 import type { FloodResults } from './protocol.js'
@@ -24,31 +25,43 @@ export class Tally {
     return this.sent - this.#finished
   }
 
-  skip(limit: string): void {
-    this.#skipped++
+  skip(limit: string, count = 1): void {
+    this.#skipped += count
     this.#limit = limit
   }
 
-  finish(result: AttemptResult, tookMs: number): void {
+  finish(result: AttemptResult, tookMs: number, count = 1): void {
     const outcome = outcomeOf(result)
     const bucket = Number(Math.max(latencyMsMin, tookMs).toPrecision(latencyDigits))
-    this.#finished++
-    this.#counts[outcome]++
-    this.#countsByLatency.set(bucket, (this.#countsByLatency.get(bucket) ?? 0) + 1)
+    this.#finished += count
+    this.#counts[outcome] += count
+    this.#countsByLatency.set(bucket, (this.#countsByLatency.get(bucket) ?? 0) + count)
     if (outcome !== 'failed') return
     this.#lastError = `${result.code || ''} ${result.message ?? ''}`.trim().slice(0, errorLengthMax)
     this.#hasClientError ||= !isRetryable(result)
   }
 
   get results(): FloodResults {
-    const { sent, open, retries, watching } = this
+    const { succeeded, rejected, timedOut, failed } = this.#counts
+    let total = 0
+    const roundNext = (count: number): number => {
+      const before = Math.round(total)
+      total += count
+      return Math.round(total) - before
+    }
+    const counts = {
+      succeeded: roundNext(succeeded),
+      rejected: roundNext(rejected),
+      timedOut: roundNext(timedOut),
+      failed: roundNext(failed),
+      open: roundNext(Math.max(0, this.open))
+    }
     return {
-      sent,
-      ...this.#counts,
-      open,
-      retries,
-      skipped: this.#skipped,
-      watching,
+      sent: Math.round(total),
+      ...counts,
+      retries: Math.round(this.retries),
+      skipped: Math.round(this.#skipped),
+      watching: this.watching,
       latencyMs: this.#latencyMs(),
       ...(this.#lastError !== undefined && { lastError: this.#lastError }),
       ...(this.#limit !== undefined && { limit: this.#limit }),
@@ -61,7 +74,7 @@ export class Tally {
     if (this.#finished === 0) return null
     const buckets = Float64Array.from(this.#countsByLatency.keys()).sort()
     const percentile = (percent: number): number => {
-      let rank = Math.ceil((percent * this.#finished) / 100)
+      let rank = (percent * this.#finished) / 100
       for (const bucket of buckets) {
         rank -= this.#countsByLatency.get(bucket) as number
         if (rank <= 0) return bucket

@@ -67,6 +67,12 @@ export class Balancer {
     return choice
   }
 
+  /** Returns the endpoints over which the connections of many clients in the cluster spread evenly. */
+  spread({ endpointsInside: endpoints, listener }: ProxyRule): readonly Destination[] {
+    if (this.#mode !== 'ipvs-dh' || endpoints.length === 0) return endpoints
+    return [endpoints[addressHash(listener.address) % endpoints.length] as Destination]
+  }
+
   forget(servicePort: string): void {
     this.#next.delete(servicePort)
   }

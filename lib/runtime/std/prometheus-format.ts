@@ -59,20 +59,20 @@ export const histogramFamily = (name: string, help: string, samples: readonly Me
 /** A histogram of durations. The default buckets are those of the API server's request durations. */
 export class DurationHistogram {
   readonly #boundsSeconds: readonly number[]
-  readonly #counts: Uint32Array
+  readonly #counts: Float64Array
   #sumMs = 0
 
   constructor(boundsSeconds: readonly number[] = requestBoundsSeconds) {
     this.#boundsSeconds = boundsSeconds
-    this.#counts = new Uint32Array(boundsSeconds.length + 1)
+    this.#counts = new Float64Array(boundsSeconds.length + 1)
   }
 
-  observe(ms: number): void {
+  observe(ms: number, count = 1): void {
     const bounds = this.#boundsSeconds
     let bucket = 0
     while (bucket < bounds.length && ms > (bounds[bucket] as number) * 1000) bucket++
-    this.#counts[bucket] = (this.#counts[bucket] as number) + 1
-    this.#sumMs += ms
+    this.#counts[bucket] = (this.#counts[bucket] as number) + count
+    this.#sumMs += ms * count
   }
 
   samples(labels: MetricLabels): MetricSample[] {
@@ -152,8 +152,8 @@ export class HistogramVector {
     this.#series = new LabelledSeries(() => new DurationHistogram(boundsSeconds))
   }
 
-  observe(labels: MetricLabels, ms: number): void {
-    this.#series.at(labels)?.observe(ms)
+  observe(labels: MetricLabels, ms: number, count = 1): void {
+    this.#series.at(labels)?.observe(ms, count)
   }
 
   samples(): MetricSample[] {

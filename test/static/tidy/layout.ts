@@ -175,7 +175,9 @@ export const layout: Readonly<Record<string, Folder>> = {
     types: ['lib/runtime/actor', 'lib/kubernetes/kinds']
   },
   'lib/kubernetes/network': { imports: ports },
-  'lib/kubernetes/container-environment': { imports: ['lib/runtime/std', ...of('kubernetes', 'object network kinds')] },
+  'lib/kubernetes/container-environment': {
+    imports: ['lib/runtime/std', ...of('kubernetes', 'names object network kinds')]
+  },
   'lib/kubernetes/volumes': {
     imports: ['lib/runtime/std', ...of('kubernetes', 'names object')],
     types: ['lib/kubernetes/kinds']
@@ -347,20 +349,29 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [...component, ...of('containers', 'registry shell host-program')],
     types: ['lib/kubernetes/kubelet', 'lib/kubernetes/topology']
   },
+  'lib/containers/cpu': {
+    imports: [...base, 'lib/kubernetes/names'],
+    types: of('kubernetes', 'container-environment kubelet')
+  },
   'lib/containers/runtime': { imports: [...component, 'lib/containers/registry'], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/runtime/node': { imports: [...realPorts, ...of('containers', 'runtime directories')], node: true },
   'lib/containers/stand-in': {
     imports: [
       ...component,
       'lib/kubernetes/kubelet',
-      ...of('containers', 'runtime shell host-program js-module images')
+      ...of('containers', 'cpu runtime shell host-program js-module images')
     ]
   },
   'lib/containers/simulated': {
-    imports: ['lib/kubernetes/container-environment', ...component, 'lib/kubernetes/kubelet', 'lib/containers/runtime']
+    imports: [
+      'lib/kubernetes/container-environment',
+      ...component,
+      'lib/kubernetes/kubelet',
+      ...of('containers', 'cpu runtime')
+    ]
   },
   'lib/containers/node-runtimes': {
-    imports: [...base, 'lib/kubernetes/kubelet', ...of('containers', 'images runtime stand-in simulated')]
+    imports: [...base, 'lib/kubernetes/kubelet', ...of('containers', 'images cpu runtime stand-in simulated')]
   },
   'lib/containers/pod-network': { imports: [...ports, 'lib/kubernetes/network'], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/pod-network/node': {
@@ -512,6 +523,16 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('kubernetes', 'container-environment kinds network proxy')
     ],
     types: ['lib/io/sockets', 'lib/kubernetes/kubelet']
+  },
+  'lib/tools/chaos/service-flood': {
+    imports: [
+      ...base,
+      ...of('kubernetes', 'client flood proxy'),
+      ...of('containers', 'cpu runtime'),
+      'lib/faults',
+      'lib/tools/chaos/probe'
+    ],
+    types: ['lib/io/sockets', ...of('kubernetes', 'kinds fabric')]
   },
   'lib/tools/chaos/clients': { imports: ['lib/runtime/actor'], types: ['lib/io/http'], packages: ['shlex'] },
   'lib/tools/chaos/diagnosis': {
@@ -735,9 +756,9 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('runtime', 'supervisor protobuf'),
       ...of('store', 'storage raft member etcd etcd-storage'),
       ...of('kubernetes', 'costs apiserver controllers scheduler kubelet proxy fabric flood'),
-      ...of('containers', 'runtime pod-network runc shell host-program js-module images'),
+      ...of('containers', 'cpu runtime pod-network runc shell host-program js-module images'),
       ...of('containers', 'stand-in simulated node-runtimes'),
-      ...of('tools/chaos', 'probe clients'),
+      ...of('tools/chaos', 'probe service-flood clients'),
       'lib/tools/user-actors/controller',
       'lib/tools/dashboard/live',
       'lib/kubernetes/topology',

@@ -86,6 +86,7 @@ export class TopologyDiscovery {
       parts,
       ...bypassesOf(this.#cluster),
       runtimes: runtimesOf(this.#cluster),
+      areCallsFree: this.#cluster.config.timing === 'quick',
       ...(faultyVolumes.length > 0 && { faultyVolumes }),
       ...(!hasSignals && { unpausable: ['program' as const] }),
       ...(typeof pods === 'string'

@@ -10,7 +10,7 @@ export type FaultTargetKind = 'machine' | 'member' | 'node' | 'pod' | 'api'
 
 function canTarget({ targetType, random, takesControlPlane }: FaultKind, targetKind: FaultTargetKind): boolean {
   if (targetType === 'component') return false // The forms target machines and pods.
-  if (targetType === 'apiserver') return targetKind === 'api'
+  if (targetType === 'server') return targetKind === 'api'
   if (random?.role === 'store') return targetKind === 'member'
   if (targetKind === 'pod') return targetType.includes('pod')
   if (targetKind === 'api') return targetType.includes('nothing')
@@ -27,4 +27,4 @@ export const targetOfFault = (
   { targetType }: FaultKind,
   targetKind: FaultTargetKind,
   selected: string | undefined
-): string | undefined => (targetKind === 'api' && targetType !== 'apiserver' ? undefined : selected)
+): string | undefined => (targetKind === 'api' && targetType !== 'server' ? undefined : selected)

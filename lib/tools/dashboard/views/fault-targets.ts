@@ -39,7 +39,7 @@ function candidatesOf(history: ClusterHistory, { name, targetType, takesControlP
       .map(({ metadata }) => metadata.name)
   if (name === 'fail-probe') return podsWhere(hasProbe)
   switch (targetType) {
-    case 'apiserver': {
+    case 'server': {
       const servers = addressesOf(['apiserver'])
       return [servers.length === 1 ? 'apiserver' : '*/apiserver', ...servers]
     }

@@ -26,7 +26,7 @@ const groups = ['Machines and actors', 'Links', 'Store disks', 'Pods', 'The API'
 function groupOf({ targetType, random }: FaultKind): (typeof groups)[number] {
   if (random?.role === 'store') return 'Store disks'
   if (targetType === 'pod' || targetType === 'future pod') return 'Pods'
-  if (targetType === 'part or nothing' || targetType === 'apiserver') return 'The API'
+  if (targetType === 'part or nothing' || targetType === 'server') return 'The API'
   return targetType === 'link' ? 'Links' : 'Machines and actors'
 }
 
