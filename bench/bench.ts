@@ -16,6 +16,7 @@ const scenarios: Readonly<Record<string, () => Promise<Scenario>>> = {
   clock: async () => (await import('./clock-advance.js')).clock,
   envtest: async () => (await import('./envtest.js')).envtest,
   containers: async () => (await import('./runc-versus-containerd.js')).containers,
+  'start-costs': async () => (await import('./container-start-costs.js')).startCosts,
   'faulty-volume': async () => (await import('./faulty-volume.js')).faultyVolume,
   'slow-link': async () => (await import('./slow-link.js')).slowLink,
   'slow-syncs': async () => (await import('./slow-syncs.js')).slowSyncs,

@@ -16,13 +16,13 @@ const isReady = ({ status }: KubernetesObject): boolean =>
   ) === true
 
 /** Creates pods, and returns the milliseconds until all are Ready. The namespace must have no other pods. */
-export async function startPods(client: Client, image: string, count: number): Promise<number> {
+export async function startPods(client: Client, image: string, count: number, containerCount = 1): Promise<number> {
   const { resourceVersion } = (await client.request('GET', podsPath)).metadata
   const pod = {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { generateName: 'bench-' },
-    spec: { containers: [{ name: 'main', image }] }
+    spec: { containers: Array.from({ length: containerCount }, (_, index) => ({ name: `main-${index}`, image })) }
   }
   const create = async (): Promise<void> => {
     for (let index = 0; index < count; index++) await client.request('POST', podsPath, pod)

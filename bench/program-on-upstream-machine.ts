@@ -8,7 +8,7 @@ import { hostname } from 'node:os'
 import { nodeImage } from '../build/emulated-machines/index.js'
 import { Client } from '../lib/testing/index.js'
 import { removePods, startPods } from './pod-starts.js'
-import type { MachineRequest, MachineResponse } from './start-upstream-kubernetes-machine.js'
+import { kubeletReadOnlyPort, type MachineRequest, type MachineResponse } from './start-upstream-kubernetes-machine.js'
 import { UpstreamControlPlane, unlimitedRate } from './upstream-control-plane.js'
 
 const startTimeoutMs = 60_000
@@ -17,6 +17,7 @@ const kubeletConfig = {
   apiVersion: 'kubelet.config.k8s.io/v1beta1',
   kind: 'KubeletConfiguration',
   address: '127.0.0.1',
+  readOnlyPort: kubeletReadOnlyPort,
   podCIDR: '10.244.0.0/24',
   clusterDNS: ['10.0.0.10'],
   kubeAPIQPS: unlimitedRate,
@@ -45,7 +46,9 @@ async function start(): Promise<(request: MachineRequest) => Promise<number>> {
     waitOptions
   )
   return request =>
-    request === 'remove' ? removePods(client).then(() => 0) : startPods(client, nodeImage('pause'), request.start)
+    request === 'remove'
+      ? removePods(client).then(() => 0)
+      : startPods(client, nodeImage('pause'), request.start, request.containers)
 }
 
 const respond = (value: MachineResponse): void => void process.send?.(value)

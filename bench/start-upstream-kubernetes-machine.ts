@@ -2,12 +2,15 @@
 // to it from this process.
 
 import { once } from 'node:events'
+import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { findProgramFolder, Lab, type LabProgram, type Machine } from '../build/emulated-machines/index.js'
 
-export type MachineRequest = { readonly start: number } | 'remove'
+export type MachineRequest = { readonly start: number; readonly containers?: number } | 'remove'
 export type MachineResponse = { readonly ms: number } | { readonly error: string }
+
+export const kubeletReadOnlyPort = 10255
 
 const requiredPrograms = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubelet']
 
@@ -41,6 +44,21 @@ export class UpstreamMachine {
   /** The roots of the process trees that run on the machine. */
   get pids(): number[] {
     return [this.#node.pid, this.#program.child.pid as number]
+  }
+
+  /**
+   * Returns the CPU time of one of the machine's cgroups. The root holds the kubelet, containerd and all that they
+   * start, but not the control plane.
+   */
+  cpuMs(cgroup: '/' | '/kubepods'): number {
+    const file = path.join(`/proc/${this.#node.pid}/root/sys/fs/cgroup/cpuacct`, cgroup, 'cpuacct.usage')
+    return Number(fs.readFileSync(file, 'utf8')) / 1e6
+  }
+
+  /** Resolves to the kubelet's metrics in Prometheus' text format. */
+  kubeletMetrics(): Promise<string> {
+    const url = `http://127.0.0.1:${kubeletReadOnlyPort}/metrics`
+    return this.#node.run([process.execPath, '--eval', `console.log(await (await fetch('${url}')).text())`])
   }
 
   /** A `start` request resolves to the milliseconds until the pods were Ready. A `remove` request resolves to 0. */
