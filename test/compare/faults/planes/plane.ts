@@ -106,7 +106,7 @@ export const machineOfHolder = (lease: any): string | undefined =>
 
 /** Polls until the condition holds. It throws, because a cluster that cannot be set up gives no results. */
 export async function waitUntil(
-  plane: Plane,
+  plane: Pick<Plane, 'nowS' | 'sleep'>,
   description: string,
   isTrue: () => Promise<unknown>,
   limitS = 180
@@ -119,7 +119,7 @@ export async function waitUntil(
 }
 
 /** Resolves to the object, or to undefined if the request fails. */
-export async function read(plane: Plane, path: string, server = 0): Promise<any> {
+export async function read(plane: Pick<Plane, 'send'>, path: string, server = 0): Promise<any> {
   const { status, text } = await plane.send({ method: 'GET', path, server, timeoutS: 3 })
   return status === 200 ? JSON.parse(text) : undefined
 }

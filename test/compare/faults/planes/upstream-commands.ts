@@ -17,6 +17,7 @@ export const upstreamPrograms = [
 ]
 
 export const apiPort = 6443
+export const metricsPort = 4443
 const balancerPort = 7443
 export const etcdUrl = ({ address }: Machine): string => `http://${address}:2379`
 const peerUrl = ({ address }: Machine): string => `http://${address}:2380`
@@ -85,6 +86,30 @@ export class UpstreamCommands {
     ]
   }
 
+  /** The further flags with which an API server passes requests on to an aggregated API. */
+  aggregationFlags(machine: Machine): string[] {
+    const authority = makeAuthority(this.#period)
+    const client = makeLeaf(authority, { commonName: 'front-proxy', organizations: [], hosts: [] }, this.#period)
+    return [
+      `--requestheader-client-ca-file=${save(machine, 'front-proxy-ca.crt', authority.certPem)}`,
+      '--requestheader-username-headers=X-Remote-User',
+      '--requestheader-group-headers=X-Remote-Group',
+      '--requestheader-extra-headers-prefix=X-Remote-Extra-',
+      `--proxy-client-cert-file=${save(machine, 'front-proxy.crt', client.certPem)}`,
+      `--proxy-client-key-file=${save(machine, 'front-proxy.key', client.keyPem)}`
+    ]
+  }
+
+  /** It listens only for the API server of its machine. Its resolution is that of its released manifests. */
+  'metrics-server'(machine: Machine): string[] {
+    const kubeconfig = this.#kubeconfigFlag(machine, 'metrics-server', ['system:masters'])
+    return [
+      ...['metrics-server', '--metric-resolution=15s', '--bind-address=127.0.0.1', `--secure-port=${metricsPort}`],
+      ...['--', '--authentication-', '--authorization-'].map(prefix => kubeconfig.replace('--', prefix)),
+      ...['--cert-dir=metrics', '--kubelet-preferred-address-types=InternalIP', '--kubelet-insecure-tls']
+    ]
+  }
+
   'controller-manager'(machine: Machine): string[] {
     return [
       ...[
@@ -105,7 +130,8 @@ export class UpstreamCommands {
       apiVersion: 'kubelet.config.k8s.io/v1beta1',
       kind: 'KubeletConfiguration',
       podCIDR: podRangeOf(index),
-      clusterDNS: ['10.96.0.10']
+      clusterDNS: ['10.96.0.10'],
+      authentication: { x509: { clientCAFile: save(machine, 'ca.crt', this.#authority.certPem) } }
     }
     const file = save(machine, 'kubelet.json', JSON.stringify(config))
     const kubeconfig = this.#kubeconfigFlag(machine, `system:node:${machine.name}`, ['system:nodes'])

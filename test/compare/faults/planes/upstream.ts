@@ -26,7 +26,7 @@ import { UpstreamService } from './upstream-service.js'
  */
 const diskSize = '256m'
 /** No machine has this hardware address, so packets that are sent to it are lost. */
-const nobody = '02:00:00:00:00:ff'
+export const nobody = '02:00:00:00:00:ff'
 /** Prints the status file of each process that is the first of a nested PID namespace. */
 const listContainers = `grep -slP '^NSpid:\\t\\d+\\t1$' /proc/[0-9]*/status`
 const electedRoles = ['controller-manager', 'scheduler'] as const
