@@ -7,6 +7,7 @@
 // - `npm run compare -- matrix` compares every workload under every fault. See `faults/matrix/compare-matrix.ts`.
 // - `npm run compare -- pace` compares how long ordinary operations take. See `pace/compare-pace.ts`.
 // - `npm run compare -- exports` compares losses and drains in exported clusters. See `exports/compare-exports.ts`.
+// - `npm run compare -- load` compares Services under load. See `load/compare-load.ts`.
 // - `npm run compare -- REAL_KUBECONFIG OUR_KUBECONFIG` sends only the random objects, to running servers.
 //
 // `--count 3000`, `--seed 1`, `--kind Pod` and `--field REGEXP` control the generated input. Each difference is printed
@@ -24,6 +25,7 @@ import { compareMatrix } from './faults/matrix/compare-matrix.js'
 import { compareFields } from './fields/compare-fields.js'
 import type { Trial } from './fields/field-change-trial.js'
 import { fieldTrials, rolloutTrials } from './fields/generate-trials.js'
+import { compareLoad } from './load/compare-load.js'
 import { comparePace } from './pace/compare-pace.js'
 import { compareRandomObjects, type RandomObjectOptions } from './random-objects.js'
 import { Report } from './report.js'
@@ -43,6 +45,7 @@ async function run(): Promise<boolean> {
   if (process.argv[2] === 'faults') return compareFaults(process.argv.slice(3))
   if (process.argv[2] === 'matrix') return compareMatrix(process.argv.slice(3))
   if (process.argv[2] === 'exports') return compareExports(process.argv.slice(3))
+  if (process.argv[2] === 'load') return compareLoad(process.argv.slice(3))
   if (process.argv[2] === 'pace') return comparePace(process.argv.slice(3))
   const { values, positionals } = parseArgs({ allowPositionals: true, options })
   const randomOptions: RandomObjectOptions = {
