@@ -1,7 +1,7 @@
 // Formats the effects of a fault as text and as JSON. All times are relative to the fault. The text shows the
 // cluster's time, and the JSON has real time too.
 
-import { type Problem, selectProblems } from '../../lib/kubernetes/health/index.js'
+import { foldOverloadedPods, type Problem, selectProblems } from '../../lib/kubernetes/health/index.js'
 import type { FaultImpact, Sentence } from '../../lib/observability/history/story/index.js'
 import { abbreviateLongWords, formatDurationUs } from '../../lib/observability/history/story/index.js'
 import { firstLines, toPrintableLine } from '../../lib/runtime/std/index.js'
@@ -80,7 +80,8 @@ export function verdictLines(impact: FaultImpact, activeIds: readonly string[]):
   ]
 }
 
-function problemLines(problems: readonly Problem[]): string[] {
+function problemLines(all: readonly Problem[]): string[] {
+  const problems = foldOverloadedPods(all)
   const more = problems.length - problemsShownMax
   const shown = selectProblems(problems, problemsShownMax).map(
     ({ text }) => `  ${toPrintableLine(abbreviateLongWords(text))}`

@@ -2,7 +2,7 @@
 // missed.
 
 import type { ActorLine, ClusterStatus, ClusterStatusReport, Problem } from '../../lib/kubernetes/health/index.js'
-import { describeLinks, linkPhrases } from '../../lib/kubernetes/health/index.js'
+import { describeLinks, foldOverloadedPods, linkPhrases } from '../../lib/kubernetes/health/index.js'
 import { machineOf } from '../../lib/runtime/actor/index.js'
 import { toPrintableLine } from '../../lib/runtime/std/index.js'
 
@@ -38,13 +38,17 @@ function problemsBetween(before: readonly Problem[], after: readonly Problem[], 
   ]
   // While the API is down, a problem can disappear from the list without being resolved.
   const isApiUp = !currentSubjects.has('api')
+  const begun = after.filter(problem => isUnreported(problem) && !previousTexts.has(problem.text))
+  const resolved = before.filter(problem => isUnreported(problem) && isApiUp && !currentSubjects.has(problem.subject))
   return [
-    ...after.filter(problem => isUnreported(problem) && !previousTexts.has(problem.text)).map(({ text }) => text),
-    ...before
-      .filter(problem => isUnreported(problem) && isApiUp && !currentSubjects.has(problem.subject))
-      .map(({ text }) => `resolved: ${text}`)
+    ...foldOverloadedPods(begun).map(describeProblem),
+    ...foldOverloadedPods(resolved).map(({ text }) => `resolved: ${text}`)
   ].map(toPrintableLine)
 }
+
+/** The first sentence of an overload's detail has its numbers. */
+const describeProblem = ({ kind, text, detail = '' }: Problem): string =>
+  kind === 'overloaded-pod' ? `${text}. ${detail.split('. ')[0]}` : text
 
 function componentsBetween(before: ClusterStatus, after: ClusterStatus): string[] {
   const [states, currentNames] = [

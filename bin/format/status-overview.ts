@@ -7,6 +7,7 @@ import {
   type ClusterStatus,
   type ClusterStatusReport,
   foldNodeProblems,
+  foldOverloadedPods,
   type MachineStatus,
   type Problem,
   selectProblems,
@@ -41,7 +42,8 @@ export const quickTimingText = 'quick: no rate limits, and shorter waits than Ku
 
 export function renderOverview(status: ClusterStatusReport, width = 80, dataDir = dataDirDefault): string {
   const { id, pid, memory, api, etcd, keptIn, kubeconfig, clusterTime, timeScale } = status
-  const problems = problemLines(foldNodeProblems(status.problems, status.machines), width - labelWidth, dataDir)
+  const folded = foldOverloadedPods(foldNodeProblems(status.problems, status.machines))
+  const problems = problemLines(folded, width - labelWidth, dataDir)
   const hint = versionHint(status.actors)
   const lines: [label: string, words: readonly string[]][] = [
     [

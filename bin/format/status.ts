@@ -10,6 +10,8 @@ import { formatMembers, quickTimingText } from './status-overview.js'
 import { formatTable } from './table.js'
 
 const dedicatedColumns = new Set(['address', 'actor', 'thread', 'state', 'restarts', 'mailbox', 'turns', 'busyMs'])
+/** The list of problems has these. */
+const problemFacts = new Set(['overloadedPods', 'overloadReasons'])
 const mib = 1 << 20
 
 export function renderStatus(status: ClusterStatusReport): string {
@@ -83,6 +85,6 @@ function machineTable(machines: readonly MachineStatus[]): string {
 
 const factsOf = (actor: ActorLine): string =>
   Object.entries(actor)
-    .filter(([name, value]) => !dedicatedColumns.has(name) && value !== '')
+    .filter(([name, value]) => !dedicatedColumns.has(name) && !problemFacts.has(name) && value !== '')
     .map(([name, value]) => toPrintableLine(`${name}=${value}`))
     .join(' ')

@@ -9,6 +9,7 @@ import type { AffectedTargets } from './fault-kind-definition.js'
 import type { ActiveFault } from './fault-set.js'
 import { type FaultRecord, faultRecordOf } from './fault-status-record.js'
 import type { HostAction } from './injector-backend-interface.js'
+import { serviceKeyOf } from './targets/services.js'
 import type { ComponentInfo } from './targets/topology.js'
 
 /** A fault on more links than this is recorded by its first side, as if that were cut off from all machines. */
@@ -104,7 +105,8 @@ function leadersAmong(components: readonly ComponentInfo[], names: ReadonlySet<s
 const killedPodsOf = (actions: readonly HostAction[]): string[] =>
   actions.flatMap(action => (action.act === 'run' ? (action.killedPod ?? []) : []))
 
-function targetsOf({ parts, machines, held, ways, sides }: AffectedTargets): string[] {
+function targetsOf({ parts, machines, held, ways, sides, service }: AffectedTargets): string[] {
+  if (service !== undefined) return [serviceKeyOf(service)]
   if (ways.length > 0) return ways.length <= linksMax ? [...ways] : sides[0].map(machine => `${machine}>*`)
   const names = new Set([...parts.map(({ name }) => name), ...machines])
   const uncovered = held.filter(({ address }) => !names.has(address.slice(0, address.indexOf('/'))))

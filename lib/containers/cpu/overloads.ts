@@ -64,7 +64,7 @@ export class Overloads {
       const decision = entry?.decision ?? this.#record(container, 'began', reason, load.causes(capacityOf(load)))
       this.#entries.set(container.id, { container, decision, reason, causes: [decision] })
     } else if (entry !== undefined && !isBehind) {
-      this.#record(container, 'ended', 'its calls no longer waited long', entry.causes)
+      this.#record(container, 'ended', 'it had worked its queue off', entry.causes)
       this.#entries.delete(container.id)
     }
   }
@@ -85,7 +85,7 @@ export class Overloads {
     reason: string,
     causes: readonly Cause[]
   ): string {
-    const action = `found the container ${name} of {} ${podOverloadActions[phase]}`
-    return this.#ctx.recordDecision(`Pod/${pod.namespace}/${pod.name}`, action, { reason, causes })
+    const why = { author: `the container ${name}`, reason, causes }
+    return this.#ctx.recordDecision(`Pod/${pod.namespace}/${pod.name}`, podOverloadActions[phase], why)
   }
 }

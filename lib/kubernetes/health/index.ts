@@ -18,6 +18,7 @@ export { claimsLeadership, type Leadership, leaderFlagsOf, leadershipOf } from '
 export { describeLinks, linkPhrases } from './link-fault-descriptions.js'
 export { foldNodeProblems } from './node-outages.js'
 export { containerHealth, type Health, type HealthLevel, hasHealth, healthOf } from './object-health.js'
+export { foldOverloadedPods, overloadedPodProblems } from './overloaded-pods.js'
 export {
   buildOwnershipGraph,
   createOwnershipNode,

@@ -29,6 +29,7 @@ interface ProbeFailure {
   readonly causes: readonly Cause[]
 }
 
+const presentTenses = { failed: 'fails', 'timed out': 'times out' } as const
 const causesMax = 3
 /** A rejection names a few of the pods in the way, and lets the history check more of them. */
 const namedOccupantsMax = 3
@@ -302,7 +303,7 @@ export class PodHistory {
     const failure = ready ? undefined : this.#probeFailures?.get(`${name}/${kind}`)
     return (
       failure && {
-        text: `waits for the ${kind} probe of the container ${name} of {}, which fails${failure.detail}`,
+        text: `waits for the ${kind} probe of the container ${name} of {}, which ${presentTenses[failure.verb]}${failure.detail}`,
         causes: failure.causes
       }
     )

@@ -302,5 +302,5 @@ export const stuckClaimAnnotation = 'kabuki.dev/stuck-claim'
 /** It lists the conditions that a node's kubelet reports without evicting any pod, such as `DiskPressure`. */
 export const stuckPressureAnnotation = 'kabuki.dev/stuck-pressure'
 export { normalizeControllerName } from './controller-names.js'
-export { overloadSubject, podOverloadActions } from './overload-subject.js'
+export { overloadSubject, type PodOverload, podOverloadActions, podOverloadsIn } from './overload-subject.js'
 export * from './simulated-pod-annotations.js'

@@ -1,8 +1,13 @@
 import t from 'tap'
+import { changesBetween } from '../../../bin/format/status-changes.js'
 import { renderOverview } from '../../../bin/format/status-overview.js'
 import { withNpxPrefix } from '../../../bin/npx-prefix.js'
 import { addDataDirToCommands, kabukiCommand, quoteShellArg } from '../../../lib/hosts/threads/index.js'
-import type { ActorLine, ClusterStatusReport } from '../../../lib/kubernetes/health/index.js'
+import {
+  type ActorLine,
+  type ClusterStatusReport,
+  overloadedPodProblems
+} from '../../../lib/kubernetes/health/index.js'
 import {
   formatDuration,
   formatWrappedList,
@@ -230,4 +235,25 @@ t.test('under npx, the status overview leaves room for the prefix of its command
     withNpxPrefix(renderOverview({ ...healthy, problems })),
     'worker-1 is held down:\n               `npx --no-install kabuki chaos resume worker-1`\n'
   )
+})
+
+t.test('forty overloaded replicas are one problem, which shows its numbers', async t => {
+  const pods = [...Array.from({ length: 40 }, (_, index) => `default/web-${index}`), 'default/db-0', 'default/db-0']
+  const reasons = pods.map(() => 'it got 140 calls a second and can serve 100')
+  const facts = { overloadedPods: pods.join('\n'), overloadReasons: reasons.join('\n') }
+  const problems = overloadedPodProblems([{ address: 'w/shim', actor: 'shim', state: 'running', facts }])
+  t.equal(problems.length, 41, 'the JSON has each pod once')
+  const text = renderOverview({ ...healthy, problems })
+  t.equal(
+    text.slice(text.indexOf('problems'), text.indexOf('\n\n')),
+    `problems     Pod default/web-0 is overloaded, and so are 39 more like it
+               It got 140 calls a second and can serve 100. Add replicas, raise
+               its CPU limit or request, or send fewer calls.
+             Pod default/db-0 is overloaded
+               It got 140 calls a second and can serve 100. Add replicas, raise
+               its CPU limit or request, or send fewer calls.`
+  )
+  t.strictSame(changesBetween(healthy, { ...healthy, problems: problems.slice(0, 40) }), [
+    'Pod default/web-0 is overloaded, and so are 39 more like it. It got 140 calls a second and can serve 100'
+  ])
 })

@@ -2,6 +2,7 @@
 // for what the history lacks.
 
 import type { ActorLine } from '../../../kubernetes/health/index.js'
+import { podOverloadsIn } from '../../../kubernetes/names/index.js'
 import {
   type Answerer,
   answerEffects,
@@ -56,9 +57,10 @@ async function ask<Answer>(cluster: StatusSource, params: Question, answer: Answ
   return result.answer
 }
 
-const componentOf = ({ address, actor, state, leader, role }: ActorLine): ComponentState => ({
+const componentOf = ({ address, actor, state, ...facts }: ActorLine): ComponentState => ({
   address,
   actor,
   state: state === 'running' || state === 'paused' ? state : 'down',
-  isLeader: leader === true || role === 'leader'
+  isLeader: facts.leader === true || facts.role === 'leader',
+  ...(facts.overloadedPods !== undefined && { overloads: podOverloadsIn(facts) })
 })

@@ -2,13 +2,23 @@
 
 import { overloadSubject, podOverloadActions } from '../../../kubernetes/names/index.js'
 import type { ComponentEntry, DecisionEntry, WriteEntry } from '../../../runtime/trace/index.js'
-import { isOverloadEnd, leaderSubjects, overloadScopeOf, parseObjectName, type Recorded } from '../why/index.js'
+import {
+  describeObject,
+  isOverloadEnd,
+  isPodOverloadChange,
+  leaderSubjects,
+  overloadScopeOf,
+  parseObjectName,
+  type Recorded
+} from '../why/index.js'
 import type { ElapsedTime, Statement } from './sentence.js'
 import type { StoryContext } from './story-context.js'
 import { actorNameOf, describeActor, formatNameList, machineOf } from './wording.js'
 
 const togetherUs = 50_000
 const startWindowUs = 2_000_000
+/** Replicas share their calls, so their queues fill and empty at about the same time. */
+const overloadWindowUs = 3_000_000
 const announcedStarts = new Set(['store', 'apiserver', 'kubelet'])
 /** These actors run the cluster or belong to a kubelet, and start and stop with other components. */
 const unreported = /^root\/(?!dns$)|\/(containers|shim|runc)$/
@@ -72,7 +82,8 @@ export function tellDecision(record: Recorded<DecisionEntry>, context: StoryCont
   const elapsed = () => context.sinceFault(record, { name: subject, words: 'it' })
   if (object === 'store') return tellElection(record, context)
   if (object === overloadSubject.object) return tellOverload(record, context)
-  if (object.startsWith('Pod/') && action.endsWith(podOverloadActions.began)) return tellPodOverload(record, context)
+  if (isPodOverloadChange(record)) return tellPodOverload(record, context)
+  if (isKillAfterTimeouts(entry)) return tellProbeKill(record, context)
   if (object === 'store members') return { tone: 'plain', subject, text: `${name} has ${action}` }
   if (object === 'store resignations' && action === 'stepped down')
     return { ...lost, text: `${name} steps down as leader`, elapsed }
@@ -91,17 +102,41 @@ function tellOverload(record: Recorded<DecisionEntry>, context: StoryContext): S
   return { tone: 'wrong', subject, text, elapsed: () => context.sinceFault(record) }
 }
 
-function tellPodOverload(record: Recorded<DecisionEntry>, context: StoryContext): Statement {
-  const { object: subject, action, why } = record.entry
-  const pod = `pod ${parseObjectName(subject).name}`
-  if (action.endsWith(podOverloadActions.ended))
-    return { tone: 'good', subject, text: `${pod} is no longer overloaded` }
+const mergeWithReplicas = ({ object, action }: DecisionEntry): NonNullable<Statement['merge']> => ({
+  key: `${action} ${object.replace(/-\w+$/, '')}`,
+  withinUs: overloadWindowUs
+})
+
+/** Such a restart ends an overload, and may be too quick to show in the number of ready pods. */
+const isKillAfterTimeouts = ({ action, why }: DecisionEntry): boolean =>
+  action.startsWith('killed the container') && why.reason?.includes('probe had timed out') === true
+
+function tellProbeKill(record: Recorded<DecisionEntry>, context: StoryContext): Statement {
+  const { object: subject, why } = record.entry
+  const pod = describeObject(subject, '')
+  const text = (all: readonly string[]): string =>
+    all.length === 1
+      ? `${describeActor(record.address)} restarts ${pod}: ${why.reason}`
+      : `${all.length} pods are restarted, such as ${pod.slice('pod '.length)}: ${why.reason}`
   return {
     tone: 'wrong',
     subject,
-    text: `${pod} is overloaded: ${why.reason}`,
-    elapsed: () => context.sinceFault(record)
+    text,
+    elapsed: () => context.sinceFault(record),
+    merge: mergeWithReplicas(record.entry)
   }
+}
+
+function tellPodOverload(record: Recorded<DecisionEntry>, context: StoryContext): Statement {
+  const { object: subject, action, why } = record.entry
+  const pod = describeObject(subject, '')
+  const merge = mergeWithReplicas(record.entry)
+  const tell = (state: string, all: readonly string[]): string =>
+    all.length === 1 ? `${pod} is ${state}` : `${all.length} pods are ${state}, such as ${pod.slice('pod '.length)}`
+  if (action === podOverloadActions.ended)
+    return { tone: 'good', subject, text: all => tell('no longer overloaded', all), merge }
+  const text = (all: readonly string[]): string => `${tell('overloaded', all)}: ${why.reason}`
+  return { tone: 'wrong', subject, text, elapsed: () => context.sinceFault(record), merge }
 }
 
 function tellElection(record: Recorded<DecisionEntry>, context: StoryContext): Statement {

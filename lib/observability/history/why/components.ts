@@ -1,5 +1,6 @@
 // Describes the components of a cluster at the time of a question.
 
+import { type PodOverload, podOverloadsIn } from '../../../kubernetes/names/index.js'
 import type { CacheInspection } from '../../../runtime/actor/index.js'
 import type { ActorRecord, HoldEntry } from '../../../runtime/trace/index.js'
 import type { ObjectState } from './history.js'
@@ -10,6 +11,8 @@ export interface ComponentState {
   readonly actor: string
   readonly state: 'running' | 'paused' | 'down'
   readonly isLeader: boolean
+  /** A shim's overloaded pods, with their latest numbers. */
+  readonly overloads?: readonly PodOverload[] | undefined
 }
 
 /** Returns the caches of a running actor, or undefined if they are not known. */
@@ -30,7 +33,8 @@ export function componentsInTrace(records: Iterable<ActorRecord>): ComponentStat
       address,
       actor,
       state,
-      isLeader: state !== 'down' && (facts.leader === true || facts.role === 'leader')
+      isLeader: state !== 'down' && (facts.leader === true || facts.role === 'leader'),
+      ...(facts.overloadedPods !== undefined && { overloads: podOverloadsIn(facts) })
     })
   return [...components.values()]
 }

@@ -33,7 +33,7 @@ export function parseMoment(text: string, nowMs: number): number | undefined {
 /** Returns the components as they were at the end of a history. One that no fault had stopped counts as running. */
 export function componentsAtEnd(history: History, components: readonly ComponentState[]): ComponentState[] {
   const { active } = history.faults
-  return components.map(component => {
+  return components.map(({ overloads: _, ...component }) => {
     const effects = active.filter(span => stops(span, component.address)).map(({ effect }) => effect)
     const state = effects.includes('down') ? 'down' : effects.includes('paused') ? 'paused' : 'running'
     return { ...component, state, isLeader: state !== 'down' && wasLeader(history, component) }

@@ -12,6 +12,7 @@ export { importantAspects, isImportant, notableDecisionsOf } from './importance.
 export { leaderSubjects } from './leaders.js'
 export { describeActor, describeObject, fillIn, machineOf, parseObjectName } from './names.js'
 export { isOverloadEnd, overloadScopeOf } from './overloads.js'
+export { findPodOverloads, isPodOverloadChange } from './pod-overloads.js'
 export { type Answerer, answerQuestion, type Question, type WhyAnswer } from './question.js'
 export { type ChainRecord, causingWritesOf, stepsLeadingTo } from './records.js'
 export { isRevival, lastRestoreOf } from './restores.js'

@@ -19,21 +19,26 @@ const podControllers: ReadonlyMap<string, string> = new Map([
 export function findLastPodLoss(history: History, workload: string): Write | undefined {
   const controller = podControllers.get(workload.slice(0, workload.indexOf('/')))
   if (controller === undefined) return undefined
-  const { kind, namespace, name } = parseObjectName(workload)
-  const ownerOfReplicaSet = (owner: string): string | undefined =>
-    history.lastWriteOf(owner.replace('ReplicaSet/', `ReplicaSet.apps/${namespace}/`))?.entry.state?.owner
-  const isOwned = ({ entry }: Write): boolean => {
-    const owner = entry.state?.owner
-    return owner !== undefined && [owner, ownerOfReplicaSet(owner)].includes(`${kind}/${name}`)
-  }
+  const { namespace } = parseObjectName(workload)
   let last: Write | undefined
   for (const object of history.objects()) {
     if (!object.startsWith(`Pod/${namespace}/`)) continue
     const losses = history.changesOf(object).filter(change => isWrite(change) && isLoss(history, change, controller))
-    const loss = (losses as Write[]).findLast(write => isOwned(write) && !history.timelines.isLost(write))
+    const loss = (losses as Write[]).findLast(
+      write => isPodOf(history, write, workload) && !history.timelines.isLost(write)
+    )
     if (loss !== undefined && loss.position > (last?.position ?? -1)) last = loss
   }
   return last
+}
+
+/** Whether the workload owned the written pod, directly or through a ReplicaSet. */
+export function isPodOf(history: History, write: Write | undefined, workload: string): boolean {
+  const { kind, namespace, name } = parseObjectName(workload)
+  const owner = write?.entry.state?.owner
+  if (owner === undefined || !write?.entry.object.startsWith(`Pod/${namespace}/`)) return false
+  const replicaSet = history.lastWriteOf(owner.replace('ReplicaSet/', `ReplicaSet.apps/${namespace}/`))
+  return [owner, replicaSet?.entry.state?.owner].includes(`${kind}/${name}`)
 }
 
 function isLoss(history: History, write: Write, controller: string): boolean {

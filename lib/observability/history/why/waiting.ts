@@ -6,6 +6,7 @@ import { type ClusterView, findObstacle, type Obstacle } from './availability.js
 import { type Change, isWrite, type ObjectState, type Recorded, type Write } from './history.js'
 import { describeLine, nearestInLine } from './lines.js'
 import { actorOf, describeActor, fillIn, nodeNamed, parseObjectName } from './names.js'
+import { overloadWaitsOf } from './pod-overloads.js'
 import { needsOf } from './responsibility.js'
 import { describeChange, toSentence } from './sentences.js'
 
@@ -22,7 +23,7 @@ export interface Waiting {
 const objectsMax = 6
 
 export function findWaiting(view: ClusterView, subject: string): Waiting[] {
-  const waiting: Waiting[] = []
+  const waiting = overloadWaitsOf(view, subject)
   const objects = new Set([subject])
   for (const object of objects) {
     const { found, waitsFor } = waitingOf(view, object, subject)
@@ -51,7 +52,10 @@ function findHeldDependent(view: ClusterView, owner: string): string | undefined
 }
 
 /** Returns what an object itself waits for, without following that to other objects. */
-export const findOwnWaiting = (view: ClusterView, object: string): Waiting[] => waitingOf(view, object, object).found
+export const findOwnWaiting = (view: ClusterView, object: string): Waiting[] => [
+  ...(object.startsWith('Pod/') ? overloadWaitsOf(view, object) : []),
+  ...waitingOf(view, object, object).found
+]
 
 function waitingOf(view: ClusterView, object: string, subject: string): { found: Waiting[]; waitsFor: string[] } {
   const { history } = view

@@ -4,7 +4,7 @@ import t from 'tap'
 import { withoutRepeatedFaults } from '../../../../../lib/observability/history/cluster/index.js'
 import { storyOf } from '../../../../../lib/observability/history/story/index.js'
 import { historyFrom, object, second, stored } from '../trace-record-builders.js'
-import { action, component, decision, election, fault, write } from './entries.js'
+import { action, component, decision, election, entry, fault, write } from './entries.js'
 
 const web = 'Deployment.apps/default/web'
 const scheduler = 'Lease.coordination.k8s.io/kube-system/kube-scheduler'
@@ -15,7 +15,38 @@ const pod = (atUs, name, changes, state, more) =>
 const deed = (atUs, name, text) => ({ what: 'deed', atUs, deed: name, text, targets: [], isHarm: name === 'kill' })
 const textsOf = history => storyOf(history).map(({ text, after }) => (after === '' ? text : `${text} · ${after}`))
 
+const load = 'it got 140 calls a second and can serve 100'
+const aboutPod = (atUs, actor, name, action, reason) =>
+  entry(atUs, `w/${actor}`, {
+    type: 'decision',
+    id: `${atUs}`,
+    object: `Pod/${name}`,
+    action,
+    why: { reason, causes: [] }
+  })
+
 const cases = {
+  'replicas that are overloaded together share a sentence, and a restart by a probe that timed out is told': [
+    [
+      ...['default/web-a', 'default/web-b', 'shop/db-0'].map((name, index) =>
+        aboutPod(second + index, 'shim', name, 'of {} became overloaded', load)
+      ),
+      aboutPod(
+        5 * second,
+        'kubelet',
+        'default/web-a',
+        'killed the container web of {}',
+        `its liveness probe had timed out once, because ${load}`
+      ),
+      aboutPod(6 * second, 'shim', 'default/web-b', 'of {} was no longer overloaded', 'it had worked its queue off')
+    ],
+    [
+      `2 pods are overloaded, such as web-b: ${load}`,
+      `pod shop/db-0 is overloaded: ${load}`,
+      `w's kubelet restarts pod web-a: its liveness probe had timed out once, because ${load}`,
+      'pod web-b is no longer overloaded'
+    ]
+  ],
   'the states of actors and objects make no sentence': [
     [
       { what: 'actor', atUs: 1, address: 'a/store', actor: 'store', state: 'running', facts: { role: 'leader' } },
