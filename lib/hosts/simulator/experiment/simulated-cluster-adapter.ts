@@ -104,11 +104,13 @@ export function* simulateExperiment(
   options: SimulateExperimentOptions
 ): Generator<ExperimentRun, ExperimentReport, void> {
   // The history is kept only for a listener, because it takes time.
-  const asksWhy =
-    experiment.recordsHistory === true || flattenSteps(experiment.steps).some(({ verb }) => verb === 'why')
+  const needsHistory =
+    experiment.recordsHistory === true ||
+    experiment.diagnose ||
+    flattenSteps(experiment.steps).some(({ verb }) => verb === 'why')
   const host = new SimulatedHost(
     experiment,
-    asksWhy ? { ...options, onHistory: options.onHistory ?? (() => undefined) } : options
+    needsHistory ? { ...options, onHistory: options.onHistory ?? (() => undefined) } : options
   )
   const run = new ExperimentRun(experiment, host, options.seed)
   for (; !host.checkStart(); yield run) host.tick()

@@ -18,10 +18,10 @@ import {
   settledMs,
   stateAt,
   timesOfEntering,
-  wasPaused,
   workloadName
 } from './observations.js'
-import { explainTotalLoss, findProbeRestarts } from './pod-causes.js'
+import { explainOverload, explainShedding } from './overload-causes.js'
+import { explainProbeRestarts, explainTotalLoss } from './pod-causes.js'
 
 /** The longest time that a change of a pod may take to reach the Service rules. kube-proxy alone can take a second. */
 const propagationMs = 1_800
@@ -72,7 +72,10 @@ export function createCallExplainer(
     explainEarlyTraffic(observations, call) ??
     findCause(otherStops, call)
   return call =>
+    (call.endpoint === undefined ? undefined : explainOverload(observations, call)) ??
     (call.refusal?.state === 'other port' ? explainRefusal(observations, call) : findCause(early, call)) ??
+    explainOverload(observations, call) ??
+    explainShedding(observations, call, propagationMs) ??
     explainUnreadyAddress(observations, call) ??
     explainLocalPolicy(observations, call) ??
     (isSimulated ? (explainExit(observations, call) ?? explainRefusal(observations, call)) : infer(call))
@@ -147,7 +150,7 @@ function restartPeriods({ incidents }: Observations, history: PodHistory): Omit<
 
 const probeRestartPeriods = (observations: Observations, service: Service): Period[] =>
   podsOf(observations, service).flatMap(history => {
-    const [cause] = wasPaused(observations, history) ? [] : findProbeRestarts([history.pod], observations.events)
+    const [cause] = explainProbeRestarts(observations, [history])
     return cause === undefined
       ? []
       : restartPeriods(observations, history).map(period => ({ ...period, cause, service }))

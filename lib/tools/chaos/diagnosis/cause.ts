@@ -54,6 +54,7 @@ type AvoidableCauseId =
   | 'no-controller'
   | 'loses-data'
   | 'container-exits'
+  | 'overloaded-pod'
   | 'no-ready-pod'
   | 'unexplained'
 
@@ -76,6 +77,7 @@ export const ordinaryCauses: Readonly<Partial<Record<Cause['id'], string>>> = {
   'liveness-probe': 'A liveness probe restarted a running container.',
   'startup-probe': 'A startup probe restarted a running container.',
   'container-exits': 'A container exited although no fault hit it.',
+  'overloaded-pod': 'A pod got more calls than it could serve.',
   'no-ready-pod': 'Pods that no failure had hit were not ready.',
   unexplained: 'Calls failed although the pods were ready.'
 }

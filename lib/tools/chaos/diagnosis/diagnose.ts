@@ -13,10 +13,9 @@ import {
   type Observations,
   serviceName,
   settledMs,
-  timesOfEntering,
-  wasPaused
+  timesOfEntering
 } from './observations.js'
-import { explainTotalLoss, findProbeRestarts } from './pod-causes.js'
+import { explainProbeRestarts, explainTotalLoss } from './pod-causes.js'
 import { findReplicaResets, findStalls, foldIntoOneReplica } from './workload-causes.js'
 
 export interface DiagnosedCause extends Cause {
@@ -41,7 +40,7 @@ const dependencyLagMs = 12_000
 const warmUpMs = 5_000
 
 export function diagnose(observations: Observations): Diagnosis {
-  const { incidents, services, pods, events, failedCalls } = observations
+  const { incidents, services, pods, failedCalls } = observations
   const causes = new Map<string, { readonly cause: Cause; readonly calls: FailedServiceCall[] }>()
   const callsOf = (cause: Cause): FailedServiceCall[] => {
     const key = `${cause.id} ${cause.subject}`
@@ -53,10 +52,7 @@ export function diagnose(observations: Observations): Diagnosis {
     const mistakes = incident.kind === 'drain' ? findDrainMistakes(observations, incident) : []
     return [...losses, ...mistakes].map(cause => ({ atMs: incident.atMs, ...cause }))
   })
-  const restarts = findProbeRestarts(
-    pods.flatMap(history => (wasPaused(observations, history) ? [] : history.pod)),
-    events
-  )
+  const restarts = explainProbeRestarts(observations, pods)
   const allStalls = findStalls(observations)
   const observed = foldIntoOneReplica([...ofIncidents, ...restarts], allStalls, observations)
   const stalls = allStalls.filter(stall => observed.includes(stall))

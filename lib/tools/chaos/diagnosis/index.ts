@@ -12,6 +12,7 @@ export {
   isCoveredBy,
   isOfWorkloads,
   isSelectedBy,
+  type Overload,
   objectName,
   PodHistories,
   scaleTargetName,

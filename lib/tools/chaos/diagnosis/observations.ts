@@ -22,6 +22,7 @@ export interface Observations {
   readonly services: readonly Service[]
   readonly budgets: readonly PodDisruptionBudget[]
   readonly events: readonly Event[]
+  readonly overloads?: readonly Overload[]
   /** Simulated Services do not call each other, so one cannot fail because of another. */
   readonly isSimulated?: boolean
   readonly end?: FinalState
@@ -59,6 +60,16 @@ export interface Incident {
   readonly replicas?: ReadonlyMap<string, number | undefined>
 }
 
+/** A period in which a pod got more calls than it could serve. */
+export interface Overload {
+  /** The pod, as `NAMESPACE/NAME`. */
+  readonly pod: string
+  readonly atMs: number
+  readonly untilMs: number
+  /** A clause such as `it got 140 calls a second and can serve 100`. */
+  readonly reason: string
+}
+
 export interface FailedServiceCall {
   readonly probe: string
   /** This is undefined if the probe runs a command. */
@@ -69,6 +80,7 @@ export interface FailedServiceCall {
   /** The client's node. */
   readonly node: string | undefined
   readonly refusal?: ProbeCallResult['refusal']
+  readonly endpoint?: ProbeCallResult['endpoint']
   /** The time until the probe's next call. */
   readonly everyMs?: number
 }

@@ -10,13 +10,16 @@ import {
   isHit,
   nextIncidentMs,
   type Observations,
+  type Overload,
   objectName,
   type PodHistory,
   serviceName,
   stateAt,
   timesOfEntering,
+  wasPaused,
   workloadName
 } from './observations.js'
+import { findOverloadBeforeRestart } from './overload-causes.js'
 import { secondCopyRisk } from './second-copy.js'
 
 const quotedLengthMax = 200
@@ -110,8 +113,19 @@ function isTotalLoss(
   return lastStopMs < endMs && backendsAt(observations, service, lastStopMs).length === 0
 }
 
+/** Explains the restarts by probes during a run, except those of pods that a fault had frozen. */
+export function explainProbeRestarts(observations: Observations, histories: readonly PodHistory[]): Cause[] {
+  const running = histories.filter(history => !wasPaused(observations, history))
+  const overloads = new Map(running.map(history => [history.pod, findOverloadBeforeRestart(observations, history)]))
+  return findProbeRestarts([...overloads.keys()], observations.events, overloads)
+}
+
 /** Finds the containers that their kubelet restarted because a probe failed. */
-export function findProbeRestarts(pods: readonly Pod[], events: readonly Event[]): Cause[] {
+export function findProbeRestarts(
+  pods: readonly Pod[],
+  events: readonly Event[],
+  overloads?: ReadonlyMap<Pod, Overload | undefined>
+): Cause[] {
   return events.flatMap(({ reason, message = '', involvedObject: { uid } }) => {
     const [, container, kind] = /^Container (\S+) failed (liveness|startup) probe/.exec(message) ?? []
     const pod =
@@ -122,6 +136,13 @@ export function findProbeRestarts(pods: readonly Pod[], events: readonly Event[]
     )
     const output = (failure?.message ?? '').replace(/^.*?:/, '').replace(/\s+/g, ' ').trim().slice(0, quotedLengthMax)
     const workload = workloadName(pod)
+    const overload = /timeout|deadline/i.test(output) ? overloads?.get(pod) : undefined
+    if (kind === 'liveness' && overload !== undefined)
+      return avoidable(
+        'liveness-probe',
+        workload,
+        `The liveness probe of ${workload} timed out and restarted the container ${container}, because ${overload.reason}. Add replicas, or raise the probe's timeoutSeconds and failureThreshold.`
+      )
     const observed = `The ${kind} probe of ${workload} restarted the running container ${container}${output && ` (${output})`}.`
     return kind === 'liveness'
       ? avoidable(

@@ -2,7 +2,7 @@
 
 import { hasTrait } from '../../../faults/index.js'
 import type { Event, Pod, PodDisruptionBudget, Service } from '../../../kubernetes/kinds/index.js'
-import { type Step, shortChainOf } from '../../../observability/history/why/index.js'
+import { findPodOverloads, History, type Step, shortChainOf } from '../../../observability/history/why/index.js'
 import { formatCount } from '../../../runtime/std/index.js'
 import type { TracedObject } from '../../../runtime/trace/index.js'
 import type { PodChain } from '../../findings/index.js'
@@ -11,14 +11,17 @@ import {
   diagnose,
   type FinalState,
   type Incident,
+  type Overload,
   objectName,
   PodHistories
 } from '../diagnosis/index.js'
+import { toHostMs } from '../probe/index.js'
 import { selectAll } from './api-client.js'
 import { ExperimentRunError, type Task } from './cluster-interface.js'
 import type { ConditionResult } from './expected-condition.js'
 import type { ExperimentContext } from './preparation.js'
 import type { ExperimentProber } from './prober.js'
+import { readRunHistory } from './run-history.js'
 import type { StepPeriod } from './step-executor.js'
 import { describeUnhealthyPods } from './unhealthy-pods.js'
 
@@ -126,6 +129,7 @@ export class DiagnosisRecorder {
         return (prober.failedCalls ?? []).map(call => Object.assign(call, shared))
       }),
       pods: this.#pods.all,
+      ...(yield* this.#readOverloads(startedMs)),
       services: [...new Set(probers.flatMap(prober => serviceOf(prober) ?? []))],
       budgets: yield* client.listAll<PodDisruptionBudget>('poddisruptionbudgets'),
       events: yield* client.listAll<Event>('events.')
@@ -143,6 +147,24 @@ export class DiagnosisRecorder {
       unhealthyPods: yield* describeUnhealthyPods(client)
     }
     return checkDiagnosis(diagnosis)
+  }
+
+  /** Only the history has the overloads. */
+  *#readOverloads(startedMs: number): Task<{ readonly overloads?: readonly Overload[] }> {
+    const { host, executor } = this.#context
+    if (host.history === undefined) return {}
+    const clock = executor.clockSteps.clockSince(startedMs)
+    const history = yield* readRunHistory(host, clock, () => host.nowMs() - startedMs, 0)
+    const toRunMs = (clusterMs: number): number => toHostMs(clock, clusterMs - history.startedMs)
+    const overloads = findPodOverloads(new History(history.records)).map(
+      ({ start: { entry, clusterMs }, untilMs }) => ({
+        pod: entry.object.slice('Pod/'.length),
+        atMs: toRunMs(clusterMs),
+        untilMs: toRunMs(untilMs),
+        reason: entry.why.reason ?? ''
+      })
+    )
+    return overloads.length === 0 ? {} : { overloads }
   }
 
   /** A pod is left out if the record cannot explain it, because that must not change the verdict. */

@@ -147,7 +147,8 @@ export class ExperimentProber {
             untilMs: atMs,
             why,
             node: call.response.node,
-            refusal: call.response.refusal
+            refusal: call.response.refusal,
+            endpoint: call.response.endpoint
           })
         this.samples.add({ atMs: call.atMs, tookMs, outcome: isAnswered ? 'succeeded' : 'failed', detail: why })
       }

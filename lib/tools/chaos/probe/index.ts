@@ -41,6 +41,7 @@ export {
   skipsOf,
   toClusterMs,
   toExactClusterMs,
+  toHostMs,
   totalAdvanceMs
 } from './run-clock.js'
 export { type ClientSockets, callService } from './service-call.js'

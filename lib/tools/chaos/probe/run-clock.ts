@@ -34,3 +34,16 @@ export function toExactClusterMs(clock: RunClock, hostMs: number): number {
   }
   return clusterMs
 }
+
+/** The inverse of `toExactClusterMs`. */
+export function toHostMs(clock: RunClock, clusterMs: number): number {
+  let skippedMs = 0
+  for (const { atMs, untilMs, byMs } of skipsOf(clock)) {
+    const intoMs = clusterMs - skippedMs - atMs * clock.scale
+    const lengthMs = (untilMs - atMs) * clock.scale + byMs
+    if (intoMs <= 0) break
+    if (intoMs < lengthMs) return atMs + ((untilMs - atMs) * intoMs) / lengthMs
+    skippedMs += byMs
+  }
+  return (clusterMs - skippedMs) / clock.scale
+}

@@ -57,7 +57,31 @@ const peers = service('web', { publishNotReadyAddresses: true })
 
 const elected = service('db', { selector: undefined })
 
+const overloads = [{ pod: 'default/web-2', atMs: 10_000, untilMs: 20_000, reason: 'it got 140 calls' }]
+const addressed = (history, ip) => ({ ...history, pod: { ...history.pod, status: { podIPs: [{ ip }] } } })
+
 const cases = {
+  'an overloaded pod explains the calls that fail during its overload': [
+    { overloads, pods: [other], failedCalls: [5, 15, 35].map(second => call(second)) },
+    { 'overloaded-pod': 1, unexplained: 2 }
+  ],
+  'while a node is lost, a call is explained by the pod that it went to': [
+    {
+      incidents: nodeLoss,
+      overloads,
+      pods: [addressed(pod('web-1', 'a', lost), '10.0.1.1'), addressed(other, '10.0.2.1')],
+      failedCalls: ['10.0.1.1', '10.0.2.1'].map(endpoint => call(12, { endpoint }))
+    },
+    { 'node-detection': 1, 'overloaded-pod': 1 }
+  ],
+  'an overload that made the last pod unready explains the calls until that pod is back': [
+    {
+      overloads,
+      pods: [pod('web-2', 'b', '18 unready, 30 ready, 50 unready')],
+      failedCalls: [25, 31, 55].map(second => call(second))
+    },
+    { 'overloaded-pod': 2, 'no-ready-pod': 1 }
+  ],
   'a Service whose endpoints the application writes gets a minute to fail over': [
     {
       incidents: nodeLoss,
@@ -277,4 +301,16 @@ t.test("a pod's history has each change once, and ends when the pod is gone", as
     histories.all[0].states.map(({ atMs, phase }) => `${atMs} ${phase}`),
     ['0 unready', '2 ready', '3 gone']
   )
+})
+
+t.test('a liveness probe that timed out at an overloaded pod gets advice about the load', async t => {
+  const textOf = (output, more) => {
+    const failure = { ...killing, reason: 'Unhealthy', message: `Liveness probe failed: ${output}` }
+    return run({ pods: [pod('web-1', 'a', '21 unready, 22 ready 1')], events: [killing, failure], ...more }).causes[0]
+      .text
+  }
+  const overloaded = { overloads: [{ ...overloads[0], pod: 'default/web-1' }] }
+  t.match(textOf('context deadline exceeded', overloaded), 'because it got 140 calls. Add replicas')
+  t.match(textOf('context deadline exceeded', {}), 'add a startup probe')
+  t.match(textOf('HTTP probe failed with statuscode: 500', overloaded), 'add a startup probe')
 })

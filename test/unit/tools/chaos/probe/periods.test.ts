@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { doubtsAboutBounds } from '../../../../../lib/tools/chaos/experiment/index.js'
-import { formatProbeReport, OutageTracker, toClusterMs } from '../../../../../lib/tools/chaos/probe/index.js'
+import { formatProbeReport, OutageTracker, toClusterMs, toHostMs } from '../../../../../lib/tools/chaos/probe/index.js'
 
 /** Each character takes 100 ms. An `x` is a failed call, a dot is a successful one, and `|` skips a minute. */
 function reportOf(calls: string, scale = 1) {
@@ -108,4 +108,12 @@ t.test('a pod that stops without a preStop hook leaves open only the bounds that
   }
   t.strictSame(doubtCounts(0.99, 500), [1, 1])
   t.strictSame(doubtCounts(0.9, 2_000), [0, 0])
+})
+
+t.test("a time on the cluster's clock is converted back, also within and after skipped time", async t => {
+  const clock = {
+    scale: 2,
+    advances: [100, 500].map(atMs => ({ atMs, untilMs: atMs + 100, byMs: 60_000, isSkipped: true }))
+  }
+  for (const hostMs of [-10, 50, 150, 300, 550, 900]) t.equal(toHostMs(clock, toClusterMs(clock, hostMs)), hostMs)
 })
