@@ -67,6 +67,7 @@ export { targetNamesOf } from './targets/external-nodes.js'
 export { formatSuggestions } from './targets/name-suggestions.js'
 export { podPlaceMatcher, selectionMatcher } from './targets/pods.js'
 export { resolveTargets, topologyQueryFor } from './targets/resolve.js'
+export { isServiceTarget } from './targets/services.js'
 export { isLabelTarget, splitRole, tryParseTarget } from './targets/syntax.js'
 export {
   type ComponentInfo,

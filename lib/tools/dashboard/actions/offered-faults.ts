@@ -4,13 +4,14 @@ import { catalogue, type FaultKind } from '../../../faults/index.js'
 
 /**
  * The targets for which the dashboard offers faults: a control plane machine, a machine that runs a store member, a
- * node, a pod or an apiserver.
+ * node, a pod, a Service or an apiserver.
  */
-export type FaultTargetKind = 'machine' | 'member' | 'node' | 'pod' | 'api'
+export type FaultTargetKind = 'machine' | 'member' | 'node' | 'pod' | 'service' | 'api'
 
 function canTarget({ targetType, random, takesControlPlane }: FaultKind, targetKind: FaultTargetKind): boolean {
   if (targetType === 'component') return false // The forms target machines and pods.
-  if (targetType === 'server') return targetKind === 'api'
+  if (targetType === 'server') return targetKind === 'api' || targetKind === 'service'
+  if (targetKind === 'service') return false
   if (random?.role === 'store') return targetKind === 'member'
   if (targetKind === 'pod') return targetType.includes('pod')
   if (targetKind === 'api') return targetType.includes('nothing')
@@ -28,3 +29,17 @@ export const targetOfFault = (
   targetKind: FaultTargetKind,
   selected: string | undefined
 ): string | undefined => (targetKind === 'api' && targetType !== 'server' ? undefined : selected)
+
+/** The options that a form leaves out if its target is a Service. They describe requests to the API. */
+export const apiFloodFields = [
+  'request',
+  'watchers',
+  'namespace',
+  'selector',
+  'encoding',
+  'fromCache',
+  'sizeBytes',
+  'user',
+  'pick',
+  'seed'
+]

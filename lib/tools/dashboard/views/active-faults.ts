@@ -71,7 +71,13 @@ function matcherOf(targets: readonly string[]): PodTest {
 
 export const podTargetOf = ({ metadata }: TracedObject): string => `pod/${metadata.namespace}/${metadata.name}`
 
-/** `target` is a machine, an actor or a pod, as in `pod/default/web`. */
+export const serviceTargetOf = ({ metadata }: TracedObject): string => `service/${metadata.namespace}/${metadata.name}`
+
+/** A flood follows kube-proxy's rules to the pods that a Service selects. */
+export const canBeFlooded = ({ spec }: TracedObject): boolean =>
+  (spec?.clusterIP ?? 'None') !== 'None' && Object.keys(spec?.selector ?? {}).length > 0
+
+/** `target` is a machine, an actor, a Service or a pod, as in `pod/default/web`. */
 export const affectsTarget = ({ targets, pods }: ActiveFault, target: string): boolean =>
   targets.some(name => name === target || machineOf(name) === target) || pods.some(pod => podTargetOf(pod) === target)
 

@@ -4,7 +4,7 @@ import type { FaultKind } from '../../../faults/index.js'
 import type { ClusterHistory } from '../../../observability/history/cluster/index.js'
 import { isOutsideCluster, machineOf } from '../../../observability/history/story/index.js'
 import type { TracedObject } from '../../../runtime/trace/index.js'
-import { podTargetOf } from './active-faults.js'
+import { canBeFlooded, podTargetOf, serviceTargetOf } from './active-faults.js'
 import { machineListAt } from './machine-list.js'
 import { groupTargetsOf } from './node-groups.js'
 
@@ -41,7 +41,8 @@ function candidatesOf(history: ClusterHistory, { name, targetType, takesControlP
   switch (targetType) {
     case 'server': {
       const servers = addressesOf(['apiserver'])
-      return [servers.length === 1 ? 'apiserver' : '*/apiserver', ...servers]
+      const services = history.objectsAt(us, 'services/specs/').filter(canBeFlooded).map(serviceTargetOf)
+      return [servers.length === 1 ? 'apiserver' : '*/apiserver', ...servers, ...services]
     }
     case 'component':
       return [...leader, ...addressesOf(random?.roles ?? [])]

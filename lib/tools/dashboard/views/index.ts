@@ -2,7 +2,15 @@
 // `web`.
 
 export type { Problem } from '../../../kubernetes/health/index.js'
-export { type ActiveFault, activeFaultsAt, affectsTarget, faultsByObject, podFaultProblems } from './active-faults.js'
+export {
+  type ActiveFault,
+  activeFaultsAt,
+  affectsTarget,
+  canBeFlooded,
+  faultsByObject,
+  podFaultProblems,
+  serviceTargetOf
+} from './active-faults.js'
 export { eventsWithAdvances, TimelineAxis, withAdvances } from './clock-advances.js'
 export { describeDecisiveStep, describeExperimentResult, timeOfChange } from './experiment-result.js'
 export { suggestTargets } from './fault-targets.js'
@@ -79,6 +87,7 @@ export {
   type ObjectRowOptions
 } from './objects/object-rows.js'
 export { yamlOf } from './objects/yaml.js'
+export { overloadedPodsAt, overloadsByObject } from './overloaded-pods.js'
 export {
   callPaths,
   describeFailure,

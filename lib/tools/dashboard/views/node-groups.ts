@@ -1,6 +1,6 @@
 // Groups the nodes of the machine list by pool and zone.
 
-import { foldNodeProblems, type Problem } from '../../../kubernetes/health/index.js'
+import { foldNodeProblems, foldOverloadedPods, type Problem } from '../../../kubernetes/health/index.js'
 import { defaultPoolName } from '../../../kubernetes/names/index.js'
 import type { ClusterHistory } from '../../../observability/history/cluster/index.js'
 import { problemsAt } from '../../../observability/history/story/index.js'
@@ -39,6 +39,6 @@ export function groupTargetsOf(nodes: readonly MachineView[]): string[] {
 }
 
 export function groupedProblemsAt(history: ClusterHistory, us: number): readonly Problem[] {
-  const problems = problemsAt(history, us)
+  const problems = foldOverloadedPods(problemsAt(history, us))
   return problems.length === 0 ? problems : foldNodeProblems(problems, machineListAt(history, us).workers)
 }

@@ -1,5 +1,5 @@
-// A collapsible form for every fault that can hit the selected machine, pod or apiserver, with the same options as the
-// command. The Faults view uses the same form, with extra fields for the targets.
+// A collapsible form for every fault that can hit the selected machine, pod, Service or apiserver, with the same
+// options as the command. The Faults view uses the same form, with extra fields for the targets.
 
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
@@ -11,10 +11,11 @@ import {
   faultKindOf,
   faultOptionsOf,
   formatOption,
+  isServiceTarget,
   targetParametersOf
 } from '../../../faults/index.js'
 import { faultNames } from '../../user-actors/index.js'
-import { type FaultTargetKind, faultsFor, readAction, targetOfFault } from '../actions/index.js'
+import { apiFloodFields, type FaultTargetKind, faultsFor, readAction, targetOfFault } from '../actions/index.js'
 import { activeFaultsAt, affectsTarget } from '../views/index.js'
 import type { DashboardState } from './dashboard-state.js'
 import { performOnce } from './pending-actions.js'
@@ -22,7 +23,7 @@ import { performOnce } from './pending-actions.js'
 export interface FaultFormProps {
   readonly dashboard: DashboardState
   readonly victim: FaultTargetKind
-  /** The selected machine, pod or apiserver. */
+  /** The selected machine, pod, Service or apiserver. */
   readonly target?: string | undefined
   /** The machine at the other end of the link. If it is absent, the fault affects the links to all other machines. */
   readonly other?: string | undefined
@@ -42,6 +43,12 @@ const systemFaults = faultNames.map((action): FaultKind => {
   }
 })
 
+const summaries: Partial<Record<FaultTargetKind, string>> = {
+  pod: 'Inject a fault',
+  service: 'Flood it with calls',
+  api: 'API faults'
+}
+
 export function FaultForm(props: FaultFormProps) {
   const kinds = props.dashboard.source.isSystem === true ? systemFaults : faultsFor(props.victim)
   const [name, setName] = useState('')
@@ -50,9 +57,7 @@ export function FaultForm(props: FaultFormProps) {
   const target = targetOfFault(kind, props.victim, props.target)
   return (
     <details class="more-faults">
-      <summary>
-        {props.victim === 'pod' ? 'Inject a fault' : props.victim === 'api' ? 'API faults' : 'More faults'}
-      </summary>
+      <summary>{summaries[props.victim] ?? 'More faults'}</summary>
       {kinds.length > 1 && (
         <select aria-label="Fault type" value={kind.name} onChange={event => setName(event.currentTarget.value)}>
           {kinds.map(candidate => (
@@ -74,6 +79,8 @@ interface FormProps extends Omit<FaultFormProps, 'victim'> {
 
 export function FaultOptionsForm({ dashboard, victim, target, other, kind, suggest }: FormProps) {
   const isFull = suggest !== undefined
+  const [typedTarget, setTypedTarget] = useState('')
+  const apiFields = kind.targetType === 'server' && isServiceTarget(target ?? typedTarget) ? apiFloodFields : []
   // Random selection makes no sense for a single target, and a pod's power cannot be cut.
   const hiddenFields = isFull
     ? []
@@ -81,7 +88,7 @@ export function FaultOptionsForm({ dashboard, victim, target, other, kind, sugge
       ? ['pick']
       : ['pick', 'seed', ...(victim === 'pod' ? ['power'] : [])]
   const options = Object.entries(faultOptionsOf(kind)).flatMap(([field, option]) =>
-    hiddenFields.includes(field) ? [] : [option]
+    hiddenFields.includes(field) || apiFields.includes(field) ? [] : [option]
   )
   const fixedTargets = [target, kind.targetType === 'link' ? other : undefined].filter(name => name !== undefined)
   const submit = (form: HTMLFormElement): void => {
@@ -109,7 +116,7 @@ export function FaultOptionsForm({ dashboard, victim, target, other, kind, sugge
         {kind.summary}
         {kind.targetType === 'link' && !isFull && `: ${target} and ${other ?? 'all others'}`}
       </p>
-      {isFull && <Targets kind={kind} suggest={suggest} />}
+      {isFull && <Targets kind={kind} suggest={suggest} onInput={setTypedTarget} />}
       {kind.extraArgument !== undefined && (
         <Choices name="word" label={kind.extraArgument.name} choices={kind.extraArgument.choices} />
       )}
@@ -149,7 +156,13 @@ async function heal(dashboard: DashboardState, kind: FaultKind, target: string |
   for (const { id } of faults) await performOnce(dashboard, { action: 'heal', targets: [id] })
 }
 
-function Targets({ kind, suggest }: { readonly kind: FaultKind; readonly suggest: () => readonly string[] }) {
+interface TargetsProps {
+  readonly kind: FaultKind
+  readonly suggest: () => readonly string[]
+  readonly onInput: (target: string) => void
+}
+
+function Targets({ kind, suggest, onInput }: TargetsProps) {
   const [names, setNames] = useState(suggest)
   const slots = targetParametersOf(kind).filter(({ choices }) => choices === undefined)
   return (
@@ -163,6 +176,7 @@ function Targets({ kind, suggest }: { readonly kind: FaultKind; readonly suggest
             autocomplete="off"
             required={isRequired}
             onFocus={() => setNames(suggest())}
+            onInput={event => onInput(event.currentTarget.value.trim())}
           />
           <span class="soft">{help}</span>
         </label>

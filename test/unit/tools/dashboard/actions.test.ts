@@ -1,8 +1,9 @@
 // Tests which actions the dashboard offers for a machine or an actor, and how action requests are parsed and validated.
 
 import t from 'tap'
-import { catalogue } from '../../../../lib/faults/index.js'
+import { catalogue, faultOptionsOf } from '../../../../lib/faults/index.js'
 import {
+  apiFloodFields,
   describeAction,
   faultButtonsFor,
   faultsFor,
@@ -115,4 +116,15 @@ t.test('an edit needs a patch that is an object of limited size', async t => {
   const edit = patch => readAction({ action: 'edit', key: 'minions/a', patch })
   for (const patch of [undefined, null, [], '{}']) t.equal(edit(patch), 'edit needs a patch as a JSON object')
   t.match(edit({ a: 'a'.repeat(256 * 1024) }), /too large/)
+})
+
+t.test("a Service's form offers a flood, with only the options that apply to calls", async t => {
+  const [kind, ...others] = faultsFor('service')
+  t.strictSame([kind.name, others], ['flood', []])
+  const values = { rate: 1, toRate: 2, overMs: 1, fromNodes: true, timeoutMs: 1, retries: 1, backoffMs: 1, forMs: 1 }
+  t.strictSame(
+    Object.keys(faultOptionsOf(kind)).filter(field => !apiFloodFields.includes(field)),
+    Object.keys(values)
+  )
+  t.hasStrict(readAction({ action: 'flood', targets: ['service/default/web'], ...values }), values)
 })

@@ -45,6 +45,36 @@ t.test('the playground', options, async t => {
     await testFaults(t, await openRun(t, [applyWeb, ...faults.map(deed => ({ atUs: 5e6, deed }))]))
   })
 
+  await t.test("a Service's form floods it, and its overloaded pods are marked", options, async t => {
+    const labels = { app: 'slow' }
+    const containers = [{ name: 'main', image: 'nginx', resources: { limits: { cpu: '100m' } } }]
+    const objects = [
+      { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'slow', labels }, spec: { containers } },
+      {
+        apiVersion: 'v1',
+        kind: 'Service',
+        metadata: { name: 'slow' },
+        spec: { selector: labels, ports: [{ port: 80 }] }
+      }
+    ]
+    const text = objects.map(object => JSON.stringify(object)).join('\n---\n')
+    const tab = await openRun(t, [{ atUs: 1e6, deed: { action: 'apply', text } }])
+    const { page } = tab
+    await tab.press('Services')
+    await page.getByRole('treeitem').filter({ hasText: 'Service slow' }).click()
+    await page.getByText('Flood it with calls').click()
+    t.equal(await page.locator('.details [name=request]').count(), 0)
+    await page.locator('.details [name=rate]').fill('140')
+    await tab.press('Inject')
+    await tab.press('real')
+    await page.getByRole('list', { name: 'Problems' }).getByText('It got 140 calls a second').waitFor()
+    await page.getByRole('treeitem').filter({ hasText: 'overloaded' }).click()
+    await page.locator('.details').getByText('This pod is overloaded').waitFor()
+    await tab.show('Faults')
+    await page.getByLabel('Fault type').selectOption('flood')
+    t.equal(await page.locator('datalist option[value="service/default/slow"]').count(), 1)
+  })
+
   await t.test("an API server's peers count every request of a flood", options, async t => {
     const flood = { action: 'flood', targets: ['apiserver'], request: 'get namespaces/default', rate: 5000 }
     const { page } = await openRun(t, [{ atUs: 1e6, deed: flood }], { spanUs: 4e6 })

@@ -21,12 +21,13 @@ import type { View } from '../view.js'
 
 const endedFaultsMax = 5
 
-const groups = ['Machines and actors', 'Links', 'Store disks', 'Pods', 'The API'] as const
+const groups = ['Machines and actors', 'Links', 'Store disks', 'Pods', 'The API', 'Load'] as const
 
 function groupOf({ targetType, random }: FaultKind): (typeof groups)[number] {
   if (random?.role === 'store') return 'Store disks'
   if (targetType === 'pod' || targetType === 'future pod') return 'Pods'
-  if (targetType === 'part or nothing' || targetType === 'server') return 'The API'
+  if (targetType === 'part or nothing') return 'The API'
+  if (targetType === 'server') return 'Load'
   return targetType === 'link' ? 'Links' : 'Machines and actors'
 }
 

@@ -7,11 +7,14 @@ import type { ObjectRecord, TracedObject } from '../../../../../runtime/trace/in
 import { describeObjectKey } from '../../../actions/index.js'
 import {
   agoUs,
+  canBeFlooded,
   changeHistoryOf,
   conditionsOf,
   detailFieldsOf,
   isUnredacted,
   type ObjectIndex,
+  type Problem,
+  serviceTargetOf,
   yamlOf
 } from '../../../views/index.js'
 import { ConsoleButtons } from '../../console/consoles.js'
@@ -33,7 +36,12 @@ interface DetailsProps {
   readonly us: number
 }
 
-export function ObjectDetails({ dashboard, objects, name, us }: DetailsProps) {
+interface OverloadProps {
+  /** The overload of this pod, or of one of this workload's pods. */
+  readonly overload: Problem | undefined
+}
+
+export function ObjectDetails({ dashboard, objects, name, us, overload }: DetailsProps & OverloadProps) {
   const versions = dashboard.history.objectVersions(name)
   const { object, deletedUs } = versionAt(versions, us)
   const close = (
@@ -62,6 +70,11 @@ export function ObjectDetails({ dashboard, objects, name, us }: DetailsProps) {
       <h2 title={metadata.name}>{metadata.name}</h2>
       {deletedUs !== undefined && <Deletion dashboard={dashboard} name={name} us={deletedUs} />}
       {deletedUs === undefined && <p class={isUnknown ? 'soft' : health.level}>{status}</p>}
+      {overload !== undefined && !isUnknown && (
+        <p class="bad">
+          {overload.subject === name ? 'This pod is overloaded' : overload.text}. {overload.detail}
+        </p>
+      )}
       {deletedUs === undefined && <RootCause dashboard={dashboard} objects={objects} name={name} />}
       <Actions dashboard={dashboard} name={name} object={object} isDeleted={deletedUs !== undefined} />
       <SummaryFields dashboard={dashboard} objects={objects} object={object} />
@@ -174,6 +187,9 @@ function Actions({ dashboard, name, object, isDeleted }: ActionsProps) {
           victim="pod"
           target={`pod/${object.metadata.namespace}/${object.metadata.name}`}
         />
+      )}
+      {object.kind === 'Service' && !isDeleted && canBeFlooded(object) && (
+        <LazyFaultForm dashboard={dashboard} victim="service" target={serviceTargetOf(object)} />
       )}
       {draft.isOpen.value && <ObjectEditor draft={draft} title={`${object.kind} ${object.metadata.name}`} />}
     </>

@@ -3,6 +3,7 @@
 import { signal, useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { formatCount } from '../../../../../runtime/std/index.js'
 import {
   type ActiveFault,
   activeFaultsAt,
@@ -14,6 +15,8 @@ import {
   ObjectIndex,
   type ObjectRow,
   type ObjectRowOptions,
+  overloadedPodsAt,
+  overloadsByObject,
   type Problem
 } from '../../../views/index.js'
 import type { DashboardState } from '../../dashboard-state.js'
@@ -68,6 +71,10 @@ function ObjectsView({ dashboard }: { readonly dashboard: DashboardState }) {
     () => [dashboard.displayedUs.value, dashboard.historyVersion.value],
     () => activeFaultsAt(dashboard.history, dashboard.displayedUs.value)
   ).value
+  const overloadedPods = useThrottled(
+    () => [dashboard.displayedUs.value, dashboard.historyVersion.value],
+    () => overloadedPodsAt(dashboard.history, dashboard.displayedUs.value)
+  ).value
   const grouping = useSignal<Grouping>('workloads')
   const search = useSignal('')
   const folds = useSignal<ReadonlyMap<string, boolean>>(new Map())
@@ -77,10 +84,11 @@ function ObjectsView({ dashboard }: { readonly dashboard: DashboardState }) {
     () => buildObjectRows(objects, options),
     [objects, options.grouping, options.folds, options.search, options.namespace]
   )
+  const overloads = overloadsByObject(overloadedPods, objects)
   const chosen = dashboard.selection.value?.what === 'object' ? dashboard.selection.value.name : undefined
   const summary = isStatusUnknown(dashboard)
     ? 'The statuses are unknown.'
-    : summarizeHealth(objects, problems.value, faults)
+    : summarizeHealth(objects, problems.value, faults, overloadedPods.length)
   const setGrouping = (by: Grouping): void => {
     grouping.value = by
     // Close the details, which cover the tree on a phone.
@@ -111,6 +119,7 @@ function ObjectsView({ dashboard }: { readonly dashboard: DashboardState }) {
           dashboard={dashboard}
           rows={rows}
           faultIds={faultsByObject(faults, objects)}
+          overloads={overloads}
           us={us}
           chosen={chosen}
           empty={
@@ -121,7 +130,14 @@ function ObjectsView({ dashboard }: { readonly dashboard: DashboardState }) {
           }}
         />
         {chosen !== undefined && (
-          <ObjectDetails key={chosen} dashboard={dashboard} objects={objects} name={chosen} us={us} />
+          <ObjectDetails
+            key={chosen}
+            dashboard={dashboard}
+            objects={objects}
+            name={chosen}
+            us={us}
+            overload={overloads.get(chosen)}
+          />
         )}
       </div>
     </div>
@@ -190,13 +206,19 @@ function EmptyState({ dashboard, us, objects, options, setGrouping }: EmptyProps
   )
 }
 
-function summarizeHealth(objects: ObjectIndex, problems: readonly Problem[], faults: readonly ActiveFault[]): string {
+function summarizeHealth(
+  objects: ObjectIndex,
+  problems: readonly Problem[],
+  faults: readonly ActiveFault[],
+  overloadedPods: number
+): string {
   if (objects.isEmpty) return 'There are no objects yet.'
   const { workload, node } = healthCountsOf(objects, namespace.value)
   const parts = Object.entries({ workload, node }).flatMap(([name, { total, bad, waiting }]) => {
-    const formatCount = (count: number): string => (total === 1 ? `1 ${name}` : `${count} of ${total} ${name}s`)
-    return [bad > 0 ? `${formatCount(bad)} unhealthy` : '', waiting > 0 ? `${formatCount(waiting)} in progress` : '']
+    const formatShare = (count: number): string => (total === 1 ? `1 ${name}` : `${count} of ${total} ${name}s`)
+    return [bad > 0 ? `${formatShare(bad)} unhealthy` : '', waiting > 0 ? `${formatShare(waiting)} in progress` : '']
   })
+  if (overloadedPods > 0) parts.push(`${formatCount(overloadedPods, 'pod')} overloaded`)
   const summary = parts.filter(part => part !== '').join(', ')
   if (summary !== '') return `${summary}.`
   if (problems.some(({ kind }) => kind === 'leader')) return 'A component has no leader, so statuses may be stale.'
@@ -213,13 +235,14 @@ interface TreeProps {
   readonly rows: readonly ObjectRow[]
   /** The faults on each object's pods. */
   readonly faultIds: ReadonlyMap<string, ReadonlySet<string>>
+  readonly overloads: ReadonlyMap<string, Problem>
   readonly us: number
   readonly chosen: string | undefined
   readonly empty: ComponentChildren
   readonly fold: (id: string, isOpen: boolean) => void
 }
 
-function Tree({ dashboard, rows, faultIds, us, chosen, empty, fold }: TreeProps) {
+function Tree({ dashboard, rows, faultIds, overloads, us, chosen, empty, fold }: TreeProps) {
   const [focusedId, setFocusedId] = useState('')
   const box = useRef<HTMLDivElement>(null)
   const isTall = useNarrow(box)
@@ -254,6 +277,7 @@ function Tree({ dashboard, rows, faultIds, us, chosen, empty, fold }: TreeProps)
             row={row}
             index={index}
             faultIds={faultIds.get(row.key)}
+            overload={overloads.get(row.key)}
             isFocused={index === current}
             isUnknown={isUnknown}
             isChosen={row.key !== '' && row.key === chosen}
@@ -309,6 +333,7 @@ interface LineProps {
   readonly row: ObjectRow
   readonly index: number
   readonly faultIds: ReadonlySet<string> | undefined
+  readonly overload: Problem | undefined
   readonly isFocused: boolean
   readonly isChosen: boolean
   readonly isNew: boolean
@@ -329,7 +354,7 @@ const healthLabels = {
 
 const unknownStatus = { level: 'unknown', text: 'status unknown', reason: '' } as const
 
-function Line({ row, index, faultIds, isFocused, isChosen, isNew, isUnknown, choose, fold }: LineProps) {
+function Line({ row, index, faultIds, overload, isFocused, isChosen, isNew, isUnknown, choose, fold }: LineProps) {
   const { depth, kind, name, namespace, childCount, isOpen } = row
   const { level, text, reason } = isUnknown && row.key !== '' ? unknownStatus : row
   const classes = ['object-line', level, isFocused && 'at', isChosen && 'chosen', isNew && 'new']
@@ -368,6 +393,11 @@ function Line({ row, index, faultIds, isFocused, isChosen, isNew, isUnknown, cho
       </span>
       <span class="text" title={reason}>
         {faultIds !== undefined && !isUnknown && <b class="fault-mark">fault {[...faultIds].join(', ')} </b>}
+        {overload !== undefined && !isUnknown && (
+          <b class="fault-mark" title={overload.detail}>
+            overloaded{' '}
+          </b>
+        )}
         {text}
         {reason !== '' && <span class="reason"> {reason}</span>}
       </span>
