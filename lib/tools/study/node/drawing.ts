@@ -28,6 +28,9 @@ export function draw(options: Plot.PlotOptions): string {
   return svg.outerHTML
 }
 
+/** The left margin has room for four digits, so larger numbers are shortened, as in `20k`. */
+export const ticksUpTo = (top: number): Plot.ScaleOptions => (top >= 10_000 ? { tickFormat: '~s' } : {})
+
 export const shorten = (label: string): string => truncateToWidth(label, labelLengthMax)
 
 export const centered = (label: string) =>

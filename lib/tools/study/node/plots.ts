@@ -4,7 +4,7 @@ import * as Plot from '@observablehq/plot'
 import { parseDuration, truncateToWidth } from '../../../runtime/std/index.js'
 import { assignedTextsOf, type FailureRates, type Plotted, statisticOf } from '../index.js'
 import type { Statistic, VariantReport } from '../report/index.js'
-import { centered, colors, draw, labelLengthMax, shorten } from './drawing.js'
+import { centered, colors, draw, labelLengthMax, shorten, ticksUpTo } from './drawing.js'
 
 /** Against the first field, only the dashes tell the lines apart, so that each colour keeps one meaning. */
 const seriesColor = 'currentColor'
@@ -134,9 +134,10 @@ export function plotAgainstField(measure: Plotted, fieldName: string): Figure {
     Plot.line(points, { x: 'x', y: channelOf('median'), stroke: color, strokeDasharray: dash, strokeWidth: 1.8 }),
     Plot.dot(points, { x: 'x', y: channelOf('median'), fill: color, r: 3.5 })
   ])
+  const top = Math.max(...measure.rows.map(row => channelOf('max')(row) || channelOf('median')(row) || 0))
   const svg = draw({
     x: scale,
-    y: { label: shorten(label), labelArrow: 'none', zero: true, nice: true, grid: true, ticks: 5 },
+    y: { label: shorten(label), labelArrow: 'none', zero: true, nice: true, grid: true, ticks: 5, ...ticksUpTo(top) },
     marks: [Plot.ruleY([0]), ...marks]
   })
   return { svg, legend: lines.length > 1 ? lines : [] }

@@ -4,7 +4,7 @@
 import * as Plot from '@observablehq/plot'
 import type { PlottedSeries } from '../index.js'
 import type { MarkReport, SeriesReport } from '../report/index.js'
-import { centered, colors, draw } from './drawing.js'
+import { centered, colors, draw, ticksUpTo } from './drawing.js'
 
 const [lineColor, markColor] = colors
 const unitLabels = { count: 'count', value: 'value', perSecond: 'per second', seconds: 'seconds' }
@@ -50,7 +50,7 @@ export function plotSeries(
       nice: true,
       grid: true,
       ticks: unit === 'count' ? Math.min(4, Math.ceil(top || 1)) : 4,
-      ...(top >= 10_000 && { tickFormat: '~s' })
+      ...ticksUpTo(top)
     },
     marks: [
       Plot.rectX(shown, { x1: startOf, x2: mark => positionOf(mark.untilMs), fill: markColor, fillOpacity: 0.1 }),

@@ -154,6 +154,11 @@ t.test("users' text stays text in the terminal, in CSV and in the page", async t
   t.equal(page.match(/<figure><svg/g).length, 2)
 })
 
+t.test('the large numbers of an axis are shortened, so that they fit its margin', async t => {
+  const [, againstField] = renderStudyPage(reportOf([90_000_000])).match(/<figure><svg.*?<\/figure>/gs)
+  t.match(againstField, '>80k<')
+})
+
 t.test('a host can reject a varied option that it would not apply, under each of its names', async t => {
   const check = text =>
     rejectIgnoredOptions(read(`${text}\n${steps}`), name => (name === 'nodeGraceMs' ? 'it is fixed' : undefined))
