@@ -64,6 +64,7 @@ const symptoms = {
   'flapping-link': 'There is no leader',
   'forgotten-pod': 'OutOfcpu',
   'kubelet-gets-old-list': 'had listed it from a stale cache',
+  'liveness-cascade': 'CrashLoopBackOff',
   'nodes-lose-control-plane': 'left the Service without a ready endpoint',
   'out-of-cpu-storm': 'OutOfcpu',
   'priority-cascade': 'has no node',
