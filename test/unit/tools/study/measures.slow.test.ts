@@ -174,3 +174,24 @@ t.test('a study has the verdicts of `chaos run`, and a run that only measures ha
   t.equal(resultOf(`steps: [${kill}, { count: { get: namespaces }, measure: a }]`), 'measured')
   t.equal(resultOf(`steps: [${kill}, { expect: { get: namespaces } }]`), 'passed')
 })
+
+async function measuresOf(name, ...values) {
+  const variant = read(example(name)).variants.find(({ assignments }) =>
+    assignments.every(({ value }, index) => String(value) === String(values[index]))
+  )
+  const { measures } = await runInSimulator(variant.experiment, { seed: 1 })
+  return Object.fromEntries(measures.map(({ name, value }) => [name, value]))
+}
+
+t.test('in a surge, the calls fail that the pods can neither serve nor queue until there are enough', async t => {
+  const measures = await measuresOf('surge', 30, 50)
+  const pods = 8
+  const expected = ((1000 - 100 * pods) * measures['ten pods ready']) / 1000 - 511 * pods
+  t.ok(Math.abs(measures['failed calls'] - expected) < 1_000, measures)
+})
+
+t.test('after the loss of a zone, most calls fail only if the other zones cannot serve them', async t => {
+  const secondsLost = async rate => (await measuresOf('zone-headroom', rate, ['a', 'b', 'c']))['failed calls'] / rate
+  t.ok((await secondsLost(625)) < 20, 'a third of the calls fail until the nodes are not ready')
+  t.ok((await secondsLost(700)) > 55)
+})
