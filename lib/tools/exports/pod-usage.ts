@@ -11,17 +11,11 @@ import { annotate, containersIn, isActive, isFinished } from './pod-specs.js'
 import { splitUsage } from './usage-shares.js'
 import { type UsageRow, type UsageTable, usageCommand } from './usage-table.js'
 
-export interface AppliedUsage {
-  readonly summary: string
-  /** The pods that have a row. */
-  readonly pods: ReadonlySet<Pod>
-}
-
 interface UsageCounts {
   readonly podsWithRow: number
   /** Only running pods count, because no others can have a row. */
   readonly podsWithoutRow: number
-  /** The rows whose pod or container the lacks. */
+  /** The rows whose pod or container the export lacks. */
   readonly unmatchedRows: number
 }
 
@@ -56,8 +50,8 @@ const resources = [
   }
 ] as const
 
-/** It throws if a table is not of this export, or if the usage of a pod is in doubt. */
-export function applyUsage(objects: ObjectSet, tables: readonly UsageTable[]): AppliedUsage {
+/** Returns a summary. It throws if a table is not of this export, or if the usage of a pod is in doubt. */
+export function applyUsage(objects: ObjectSet, tables: readonly UsageTable[]): string {
   const pods = objects.list('Pod').filter(pod => !isFinished(pod))
   const index: PodIndex = new Map([
     ...Map.groupBy(pods, ({ metadata }) => metadata.name),
@@ -72,7 +66,7 @@ export function applyUsage(objects: ObjectSet, tables: readonly UsageTable[]): A
     podsWithoutRow: running.filter(pod => !rowsByPod.has(pod)).length,
     unmatchedRows: tables.reduce((sum, { rows }) => sum + rows.length, 0) - matches.length
   }
-  return { summary: describeUsage(counts), pods: new Set(rowsByPod.keys()) }
+  return describeUsage(counts)
 }
 
 function describeUsage({ podsWithRow, podsWithoutRow, unmatchedRows }: UsageCounts): string {

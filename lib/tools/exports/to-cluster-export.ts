@@ -75,8 +75,7 @@ export function toClusterExport(parsed: ParsedExport, loadSchemas: SchemaLoader)
   }
   leftOut.push(...dropPodsWithoutNode(objects).map(nameOf))
   complete(objects, decoder, takenAtMs)
-  const usage = applyUsage(objects, usageTables)
-  holdAutoscalers(objects, usage.pods)
+  const usageSummary = applyUsage(objects, usageTables)
   for (const { metadata } of objects.all()) metadata.creationTimestamp ??= formatTime(takenAtMs)
   return {
     kubernetesVersion,
@@ -87,7 +86,7 @@ export function toClusterExport(parsed: ParsedExport, loadSchemas: SchemaLoader)
     filled: objects.filled.map(nameOf),
     leftOut,
     podWebhooks: findPodWebhooks(given),
-    ...(usageTables.length > 0 && { usageSummary: usage.summary })
+    ...(usageTables.length > 0 && { usageSummary })
   }
 }
 
@@ -101,6 +100,7 @@ function complete(objects: ObjectSet, decoder: ObjectDecoder, takenAtMs: number)
   fillVolumes(objects)
   for (const object of objects.filled) decoder.kindOf(object)?.defaults(object)
   matchDeploymentsToReplicaSets(objects)
+  holdAutoscalers(objects)
 }
 
 const isRestored = ({ kind }: Kind, { metadata: { namespace = 'default', name } }: ApiObject): boolean =>

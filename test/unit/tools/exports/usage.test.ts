@@ -151,25 +151,11 @@ t.test('a table is one more file of an export, also in a folder', async t => {
   for (const name of ['app', 'report.yaml']) t.notOk(isExport(paths(name)), `${name} holds manifests`)
 })
 
-t.test('an autoscaler keeps its minimum only if the table has all the load that it scales on', async t => {
-  const target = { type: 'AverageValue', averageValue: '1' }
-  const cpu = { type: 'Resource', resource: { name: 'cpu', target } }
-  const memory = { type: 'ContainerResource', containerResource: { name: 'memory', container: 'main', target } }
-  const queue = { type: 'External', external: { metric: { name: 'queue' }, target } }
-  const both = `${plain}web-b 1m 1Mi`
-  const cases = [
-    [both, 'autoscaling/v2', { metrics: [cpu, memory] }, 1],
-    [both, 'autoscaling/v2', {}, 1],
-    [both, 'autoscaling/v1', { targetCPUUtilizationPercentage: 50 }, 1],
-    [both, 'autoscaling/v2', { metrics: [cpu, queue] }, 2],
-    [plain, 'autoscaling/v2', { metrics: [cpu] }, 2],
-    ['', 'autoscaling/v2', { metrics: [cpu] }, 2]
-  ]
+t.test('an autoscaler cannot shrink, because a replacement lacks the usage of its pod', async t => {
   const kind = 'HorizontalPodAutoscaler'
   const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' }
-  for (const [table, apiVersion, fields, minimum] of cases) {
-    const spec = { scaleTargetRef, minReplicas: 1, maxReplicas: 9, ...fields }
-    const cluster = read(table, [{ apiVersion, kind, metadata: { name: 'web', namespace: 'shop' }, spec }])
-    t.equal(cluster.objects.find(object => object.kind === kind).spec.minReplicas, minimum)
-  }
+  const spec = { scaleTargetRef, minReplicas: 1, maxReplicas: 9 }
+  const autoscaler = { apiVersion: 'autoscaling/v2', kind, metadata: { name: 'web', namespace: 'shop' }, spec }
+  const cluster = read(`${plain}web-b 1m 1Mi`, [autoscaler])
+  t.equal(cluster.objects.find(object => object.kind === kind).spec.minReplicas, 2)
 })
