@@ -63,8 +63,10 @@ function follow(ctx: Context<unknown>, { floods, nodeClients, joins }: FlooderSt
   nodeClients.setNodes(new Set(senders.filter(node => !stopped.has(node))))
   for (const flood of floods.values()) if (flood instanceof ServiceFlood && !flood.hasEnded) flood.follow(plan)
   for (const spec of plan.floods) {
-    if (floods.get(spec.id)?.hasEnded === true) floods.delete(spec.id)
-    if (floods.has(spec.id)) continue
+    const earlier = floods.get(spec.id)
+    if (earlier?.hasEnded === false) continue
+    if (earlier instanceof ServiceFlood) earlier.discard()
+    floods.delete(spec.id)
     floods.set(
       spec.id,
       'service' in spec ? new ServiceFlood(ctx, spec, plan, joins) : new Flood(ctx, spec, nodeClients)

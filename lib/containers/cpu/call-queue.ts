@@ -33,6 +33,10 @@ const loadMax = 0.95
 
 export const synTriesWithin = (timeoutMs: number): number => Math.ceil(Math.log2(timeoutMs / synResendMs + 1))
 
+/** Returns how many more calls fit into the queue. */
+export const roomIn = ({ backlogMs, callMs }: QueueState): number =>
+  callMs === 0 ? Number.POSITIVE_INFINITY : Math.max(0, queueLengthMax - backlogMs / callMs)
+
 const loadOf = ({ offeredCores, cores }: QueueState): number => Math.min(loadMax, offeredCores / cores)
 
 /** Returns how long the container needs for this much CPU time. */

@@ -40,7 +40,9 @@ export class Cgroup {
   }
 
   get callsPerSecond(): number {
-    return this.flows.values().reduce((sum, { callsPerSecond }) => sum + callsPerSecond, 0)
+    let sum = 0
+    for (const { callsPerSecond } of this.flows.values()) sum += callsPerSecond
+    return sum
   }
 
   get offeredCores(): number {
@@ -74,16 +76,22 @@ export class Cgroup {
   /** Returns when the cgroup's claim changes by itself, if its calls have these cores. */
   nextChangeMs(nowMs: number, cores: number): number {
     const spareCores = cores - this.offeredCores
-    const emptyAtMs = this.backlogMs > 0 && spareCores > 0 ? nowMs + this.backlogMs / spareCores : Infinity
-    return this.flows.values().reduce((first, { untilMs }) => Math.min(first, untilMs), emptyAtMs)
+    let changeMs = this.backlogMs > 0 && spareCores > 0 ? nowMs + this.backlogMs / spareCores : Infinity
+    for (const { untilMs } of this.flows.values()) changeMs = Math.min(changeMs, untilMs)
+    return changeMs
+  }
+
+  /** Changes the backlog by this much work, or by less if the queue becomes full. */
+  fill(workMs: number): void {
+    const backlogMs = Math.min(this.backlogMs + workMs, Math.max(this.backlogMs, this.#backlogMsMax))
+    this.backlogMs = backlogMs > negligibleMs ? backlogMs : 0
   }
 
   /** Works for a period in which nothing changes, and returns the CPU time that the calls have had. */
   run(cores: number, fromMs: number, untilMs: number): number {
-    const availableMs = this.backlogMs + this.offeredCores * (untilMs - fromMs)
-    const usedMs = Math.min(availableMs, cores * (untilMs - fromMs))
-    const leftMs = Math.min(availableMs - usedMs, Math.max(this.backlogMs, this.#backlogMsMax))
-    this.backlogMs = leftMs > negligibleMs ? leftMs : 0
+    const arrivedMs = this.offeredCores * (untilMs - fromMs)
+    const usedMs = Math.min(this.backlogMs + arrivedMs, cores * (untilMs - fromMs))
+    this.fill(arrivedMs - usedMs)
     this.servedMs += usedMs
     for (const [id, flow] of this.flows) if (flow.untilMs <= untilMs) this.flows.delete(id)
     return usedMs

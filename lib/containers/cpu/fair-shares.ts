@@ -8,7 +8,7 @@ export interface Claim {
 
 /** Returns the cores of each claim, in the same order. */
 export function fairShares(cores: number, claims: readonly Claim[]): number[] {
-  const indexed = claims.map((claim, index) => ({ ...claim, index }))
+  const indexed = claims.map(({ weight, cores }, index) => ({ weight, cores, index }))
   const shares: number[] = new Array(claims.length)
   let freeCores = cores
   let weights = claims.reduce((sum, { weight }) => sum + weight, 0)

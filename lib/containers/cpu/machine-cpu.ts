@@ -1,14 +1,12 @@
 // The cores of a shim's machine. Its containers' calls and probes wait for them, and so do their starts and exits.
 //
-// A container that gets no call costs no message and no timer. A start or an exit that finds a free core, and meets no
-// limit, takes no longer than it does without this model.
+// A container that gets no call costs no message and no timer.
 
 import type { CpuSettings } from '../../kubernetes/container-environment/index.js'
 import type { ContainerReport, CpuUsage, ProbeTurn, UsagePeriod } from '../../kubernetes/kubelet/index.js'
 import {
   type ActorFacts,
   type Context,
-  delay,
   type Flow,
   machineOf,
   type Ref,
@@ -16,52 +14,42 @@ import {
   unnoticedWorkMs
 } from '../../runtime/actor/index.js'
 import { chanceWaitMs, type QueueState, synResendMs, synTriesWithin, workTimeMs } from './call-queue.js'
-import { Cgroup } from './cgroup.js'
+import type { Cgroup } from './cgroup.js'
 import { ContainerCalls } from './container-calls.js'
 import { type CpuModelOptions, NodeCpu } from './node-cpu.js'
 import { type ContainerIdentity, Overloads } from './overloads.js'
-import { runtimePricesMs, throttledPricesMs } from './prices.js'
-import type { CallOffer, CpuEvents, CpuService, OfferReply } from './protocol.js'
+import type { CallOffer, CpuEvents, CpuService, OfferedCalls, OfferReply } from './protocol.js'
+import { RuntimeWork } from './runtime-work.js'
 
 /** A call that waits looks this often whether its container has become faster or slower. */
 const recheckMs = 250
 const overloadCheckMs = 1_000
-/** systemd's slice for services weighs as much as a core that pods request. */
-const runtimeSettings: CpuSettings = { requestCores: 1, limitCores: undefined, callMs: 0, steadyCores: 0 }
 
 export class MachineCpu {
+  readonly runtime: RuntimeWork
   readonly #ctx: Context<unknown>
-  readonly #isFree: boolean
   readonly #show: (facts: ActorFacts) => void
   readonly #node: NodeCpu
   readonly #overloads: Overloads
-  readonly #runtime = new Cgroup(runtimeSettings)
   readonly #running = new Map<string, ContainerCalls>()
   #isWatching = false
 
   /** `show` receives the facts about overloaded containers. */
   constructor(ctx: Context<unknown>, options: CpuModelOptions, show: (facts: ActorFacts) => void) {
     this.#ctx = ctx
-    this.#isFree = options.isFree === true
     this.#show = show
     this.#node = new NodeCpu(ctx, options)
+    this.runtime = new RuntimeWork(this.#node, options)
     this.#overloads = new Overloads(ctx)
   }
 
   // Containers
 
-  /** Waits until the runtime has had the time to start a container, and with a pod's first one its sandbox. */
-  awaitStart({ limitCores = 1 }: CpuSettings, isFirst: boolean): Flow<void> {
-    const priceIn = (prices: Readonly<Record<keyof typeof throttledPricesMs, number>>): number =>
-      prices.startContainer + (isFirst ? prices.startSandbox : 0)
-    return this.#awaitRuntime(priceIn(runtimePricesMs), priceIn(throttledPricesMs) * (1 / limitCores - 1))
-  }
-
   /** Removes the container, and waits until the runtime has ended it, and with a pod's last one its sandbox. */
   awaitExit({ id, pod }: ContainerIdentity): Flow<void> {
     this.remove(id)
     const isLast = !this.#running.values().some(({ identity }) => identity.pod.uid === pod.uid)
-    return this.#awaitRuntime(runtimePricesMs.stopContainer + (isLast ? runtimePricesMs.stopSandbox : 0))
+    return this.runtime.awaitStop(isLast)
   }
 
   add(identity: ContainerIdentity, settings: CpuSettings): void {
@@ -96,7 +84,7 @@ export class MachineCpu {
     })
     const busy = this.#running.values().filter(({ isCalled, cgroup }) => isCalled || cgroup.programCores > 0)
     return {
-      runtime: usageOf(this.#runtime),
+      runtime: usageOf(this.runtime.cgroup),
       containers: Object.fromEntries(busy.map(({ identity, cgroup }) => [identity.id, usageOf(cgroup)]))
     }
   }
@@ -104,14 +92,17 @@ export class MachineCpu {
   // Calls
 
   /** `id` is that of the container which listens for the calls, if one does. */
-  offer(id: string | undefined, { flood, forMs, timeoutMs, losses }: CallOffer, callsPerSecond: number): OfferReply {
+  offer(id: string | undefined, offer: CallOffer, { callsPerSecond, lateCalls }: OfferedCalls): OfferReply {
+    const { flood, sinceMs, forMs, timeoutMs, losses } = offer
     const container = id === undefined ? undefined : this.#calledContainer(id)
     if (container === undefined) return 'refused'
-    const { cgroup } = container
     const flow = { callsPerSecond, untilMs: this.#ctx.nowMs + forMs, synTries: synTriesWithin(timeoutMs) }
-    this.#node.change(cgroup, () => (callsPerSecond > 0 ? cgroup.flows.set(flood, flow) : cgroup.flows.delete(flood)))
+    const { cgroup } = container
+    if (lateCalls > 0) this.#node.enqueue(cgroup, lateCalls * cgroup.settings.callMs)
+    const queue = this.#node.setFlow(cgroup, flood, flow, sinceMs)
     container.losses = losses
-    return { id: container.identity.id, queue: this.#checkOverload(container) }
+    this.#checkOverload(container)
+    return { id: container.identity.id, queue }
   }
 
   *serveCall(id: string): Flow<boolean> {
@@ -175,27 +166,19 @@ export class MachineCpu {
     return waitMs + unnoticedWorkMs < leftMs
   }
 
-  *#awaitRuntime(workMs: number, throttledMs = 0): Flow<void> {
-    if (this.#isFree) return
-    this.#node.enqueue(this.#runtime, workMs)
-    const queue = this.#node.queueOf(this.#runtime)
-    const waitMs = Math.max(workTimeMs(queue, queue.backlogMs) - workMs, throttledMs)
-    if (waitMs > unnoticedWorkMs) yield* delay(waitMs)
-  }
-
   // Overloads
 
   #checkOverload(container: ContainerCalls): QueueState {
     const queue = this.#node.queueOf(container.cgroup)
     this.#overloads.update(container.identity, container.loadAt(this.#ctx.nowMs, queue))
-    if (!this.#isWatching && this.#overloads.ids.length > 0) this.#ctx.run(this.#watchOverloads())
+    if (!this.#isWatching && !this.#overloads.isEmpty) this.#ctx.run(this.#watchOverloads())
     return queue
   }
 
   /** Publishes the overloads until the last has ended, which it can without any further call. */
   *#watchOverloads(): Flow<void> {
     this.#isWatching = true
-    while (this.#overloads.ids.length > 0) {
+    while (!this.#overloads.isEmpty) {
       this.#show(this.#overloads.facts)
       yield* sleep('monotonic', overloadCheckMs)
       for (const id of this.#overloads.ids) this.#checkOverload(this.#running.get(id) as ContainerCalls)

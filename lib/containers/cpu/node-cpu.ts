@@ -4,7 +4,7 @@
 // clock whenever it is used, in one step for each time that a queue became empty or a flow ended.
 
 import type { CpuCapacity, QueueState } from './call-queue.js'
-import type { Cgroup } from './cgroup.js'
+import type { CallFlow, Cgroup } from './cgroup.js'
 import { fairShares } from './fair-shares.js'
 
 export interface CpuModelOptions {
@@ -64,7 +64,15 @@ export class NodeCpu {
     const capacity = this.#capacityOf(cgroup)
     const admittedShare = isFull && offeredCores > capacity.cores ? capacity.cores / offeredCores : 1
     const callMs = this.#options.isFree ? 0 : settings.callMs
-    return { ...capacity, callMs, backlogMs, servedMs, offeredCores, admittedShare }
+    return {
+      cores: capacity.cores,
+      isThrottled: capacity.isThrottled,
+      callMs,
+      backlogMs,
+      servedMs,
+      offeredCores,
+      admittedShare
+    }
   }
 
   /** Returns the share of its steady work that the cgroup gets done. */
@@ -72,24 +80,45 @@ export class NodeCpu {
     return cgroup.steadyCores === 0 ? 1 : Math.min(1, this.#greedyCoresOf(cgroup) / cgroup.steadyCores)
   }
 
+  /**
+   * Replaces a flow, which has had its new rate for `sinceMs` already. Returns the queue that its calls have found in
+   * that time.
+   */
+  setFlow(cgroup: Cgroup, id: string, flow: CallFlow, sinceMs: number): QueueState {
+    const before = this.queueOf(cgroup)
+    this.change(cgroup, () => (flow.callsPerSecond > 0 ? cgroup.flows.set(id, flow) : cgroup.flows.delete(id)))
+    if (cgroup.offeredCores <= before.offeredCores) return before
+    cgroup.fill(Math.max(0, cgroup.offeredCores - Math.max(before.offeredCores, before.cores)) * sinceMs)
+    return this.queueOf(cgroup)
+  }
+
   catchUp(): void {
     const { nowMs, clusterMs } = this.#clocks
-    while (this.#atMs < nowMs && this.#busy.values().some(({ hasCalls }) => hasCalls)) this.#step(nowMs, clusterMs)
+    // A flood loads its pods as much on a cluster's clock that is scaled.
+    const hasFlows = this.#someBusy(({ flows }) => flows.size > 0)
+    const scale = hasFlows ? Math.max(0, clusterMs - this.#atClusterMs) / (nowMs - this.#atMs) : 1
+    while (this.#atMs < nowMs && this.#someBusy(({ hasCalls }) => hasCalls)) this.#step(nowMs, scale)
     for (const cgroup of this.#busy) if (!cgroup.hasCalls && cgroup.steadyCores === 0) this.#busy.delete(cgroup)
     this.#atMs = nowMs
     this.#atClusterMs = clusterMs
   }
 
-  #step(nowMs: number, clusterMs: number): void {
+  #someBusy(matches: (cgroup: Cgroup) => boolean): boolean {
+    for (const cgroup of this.#busy) if (matches(cgroup)) return true
+    return false
+  }
+
+  #step(nowMs: number, scale: number): void {
     const fromMs = this.#atMs
     const cgroups = [...this.#busy]
     const shares = this.#share(cgroups)
     const runs = cgroups.map((cgroup, index) => ({ cgroup, cores: cgroup.coresForCalls(shares[index] as number) }))
     const changeMs = Math.min(...runs.map(({ cgroup, cores }) => cgroup.nextChangeMs(fromMs, cores)))
     const untilMs = Math.min(nowMs, Math.max(changeMs, fromMs + stepMsMin))
-    const untilClusterMs = Math.min(clusterMs, this.#atClusterMs + untilMs - fromMs)
+    const untilClusterMs = this.#atClusterMs + scale * (untilMs - fromMs)
     for (const { cgroup, cores } of runs)
-      if (cgroup.hasCalls) cgroup.usage.add(cgroup.run(cores, fromMs, untilMs), this.#atClusterMs, untilClusterMs)
+      if (cgroup.hasCalls)
+        cgroup.usage.add(scale * cgroup.run(cores, fromMs, untilMs), this.#atClusterMs, untilClusterMs)
     this.#atMs = untilMs
     this.#atClusterMs = untilClusterMs
   }
@@ -100,7 +129,8 @@ export class NodeCpu {
   }
 
   #greedyCoresOf(cgroup: Cgroup): number {
-    return this.#share([...new Set([cgroup, ...this.#busy])], cgroup)[0] as number
+    const others = [...this.#busy].filter(other => other !== cgroup)
+    return this.#share([cgroup, ...others], cgroup)[0] as number
   }
 
   #share(cgroups: readonly Cgroup[], greedy?: Cgroup): number[] {

@@ -43,6 +43,10 @@ export class Overloads {
     return [...this.#entries.keys()]
   }
 
+  get isEmpty(): boolean {
+    return this.#entries.size === 0
+  }
+
   /** The overloaded pods as `namespace/name`, and the reason for each, both separated by line ends. */
   get facts(): ActorFacts {
     const entries = [...this.#entries.values()]

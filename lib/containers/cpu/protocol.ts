@@ -22,6 +22,8 @@ export interface FloodTarget {
 /** The calls that one flood sends to the pods of one node. They replace its earlier calls to those pods. */
 export interface CallOffer {
   readonly flood: string
+  /** The flood counts its calls of this much time by the reply, as if the pods had had them already. */
+  readonly sinceMs: number
   /** The calls end by themselves after this time. */
   readonly forMs: number
   readonly timeoutMs: number
@@ -45,6 +47,8 @@ export interface OfferedCalls {
   /** False if the pod's spec has ports, but not this one. A simulated container has no other evidence. */
   readonly isPortLikely: boolean
   readonly callsPerSecond: number
+  /** The earlier calls that have got into the queue at a later try. */
+  readonly lateCalls: number
 }
 
 /** A `program` is the user's own code, which a flow cannot load. */

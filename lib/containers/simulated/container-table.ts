@@ -77,15 +77,16 @@ export class ContainerTable {
       .find(({ report: { config, phase } }) => config.pod.uid === podUid && config.name === name && phase === 'running')
   }
 
-  offerCalls(offer: CallOffer, { podUid, containers, isPortLikely, callsPerSecond }: OfferedCalls): OfferReply {
+  offerCalls(offer: CallOffer, calls: OfferedCalls): OfferReply {
+    const { podUid, containers, isPortLikely } = calls
     if (!isPortLikely) return 'other port'
     const isListening = containers.every(name => this.stateOf(podUid, name) === 'listening')
     const id = isListening ? this.idOf(podUid, containers[0] as string) : undefined
-    return this.cpu.offer(id, offer, callsPerSecond)
+    return this.cpu.offer(id, offer, calls)
   }
 
   *start(config: SimulatedConfig): Flow<ContainerReport> {
-    yield* this.cpu.awaitStart(
+    yield* this.cpu.runtime.awaitStart(
       config.cpu,
       !this.#rows.values().some(({ report }) => report.config.pod.uid === config.pod.uid)
     )

@@ -94,7 +94,8 @@ export class StandInContainers {
     this.#ctx.show({ startingMocks: this.#startingMocks, ...this.#overloads })
   }
 
-  *offerCalls(offer: CallOffer, { podUid, containers, address, port, callsPerSecond }: OfferedCalls): Flow<OfferReply> {
+  *offerCalls(offer: CallOffer, calls: OfferedCalls): Flow<OfferReply> {
+    const { podUid, containers, address, port } = calls
     const listener = { transport: 'TCP', address, port } as const
     const listening = yield* ask(this.#ctx.port(socketsPort), lookUpTimeoutMs, 'isListening', listener)
     const server = this.#reportsByAddress
@@ -103,7 +104,7 @@ export class StandInContainers {
     if (server === undefined) return 'refused'
     const userImage = findModule(server.config.image, this.#options.modules ?? [])
     if (userImage !== undefined && userImage.files === undefined) return 'program'
-    return listening.ok && listening.value ? this.cpu.offer(server.config.id, offer, callsPerSecond) : 'other port'
+    return listening.ok && listening.value ? this.cpu.offer(server.config.id, offer, calls) : 'other port'
   }
 
   *start(config: ContainerConfig): Flow<ContainerReport | Rejection> {
@@ -119,7 +120,10 @@ export class StandInContainers {
   *#start(config: ContainerConfig): Flow<ContainerReport | Rejection> {
     const reports = this.#reportsByAddress
     const address = this.#addressOf(config.id)
-    yield* this.cpu.awaitStart(config.cpu, !reports.values().some(other => other.config.pod.uid === config.pod.uid))
+    yield* this.cpu.runtime.awaitStart(
+      config.cpu,
+      !reports.values().some(other => other.config.pod.uid === config.pod.uid)
+    )
     if (reports.has(address)) return reject('exists', `container ${config.id}`)
     if (reports.size >= containersMax) return reject('overloaded', `${containersMax} containers on ${this.#machine}`)
     reports.set(address, {

@@ -40,7 +40,9 @@ export function checkFlood(fault: FloodFault): void {
   if (backoffMs !== undefined && retries === undefined) reject('backoff', 'has no effect without retries: add them')
   if (isServiceTarget(fault.targets[0])) return checkServiceFlood(fault)
   if (fault.request === undefined)
-    throw new FaultError("flood needs request: VERB RESOURCE[/NAME], such as 'list pods'. Or name a service/NAME")
+    throw new FaultError(
+      "flood needs request for an API server, such as 'list pods'. To load pods, name their service/NAME"
+    )
   const request = parseRequest(fault.request)
   checkLoad(fault, request.verb)
   checkSelection(fault, request)

@@ -1,6 +1,6 @@
 // Reads from a pod how much CPU time a container may use, and how much it needs.
 
-import { parseDuration } from '../../runtime/std/index.js'
+import { getOwn, parseDuration } from '../../runtime/std/index.js'
 import type { Container, Pod } from '../kinds/index.js'
 import { callCpuAnnotation, cpuUsageAnnotation } from '../names/index.js'
 import { parseQuantity } from '../object/index.js'
@@ -38,14 +38,14 @@ export function findCallCpuMistake(pod: PodWithSpec): string | undefined {
   if (text === undefined) return undefined
   const names = [...pod.spec.containers, ...(pod.spec.initContainers ?? [])].map(({ name }) => name)
   const isValid = (entry: readonly string[]): boolean =>
-    parseCallMs(entry.at(-1)) !== undefined && entry.slice(0, -1).every(name => names.includes(name))
+    parseCallMs(entry.at(-1)) !== undefined && (entry.length === 1 || names.includes(entry.slice(0, -1).join('=')))
   if (entriesOf(text).every(isValid)) return undefined
   return `${callCpuAnnotation} must be a duration of up to 1m, such as 5ms, or one for each container: ${names[0]}=5ms`
 }
 
 /** Reads an annotation that has one value for all containers, such as `250m`, or one for each: `app=250m,proxy=10m`. */
 export function annotatedValue(pod: Pick<Pod, 'metadata'>, key: string, container: string): string | undefined {
-  const text = pod.metadata.annotations?.[key]
+  const text = getOwn(pod.metadata.annotations ?? {}, key)
   if (text === undefined) return undefined
   const entries = entriesOf(text)
   const own = entries.find(([name, value]) => name === container && value !== undefined)

@@ -42,23 +42,10 @@ export class Tally {
   }
 
   get results(): FloodResults {
-    const { succeeded, rejected, timedOut, failed } = this.#counts
-    let total = 0
-    const roundNext = (count: number): number => {
-      const before = Math.round(total)
-      total += count
-      return Math.round(total) - before
-    }
-    const counts = {
-      succeeded: roundNext(succeeded),
-      rejected: roundNext(rejected),
-      timedOut: roundNext(timedOut),
-      failed: roundNext(failed),
-      open: roundNext(Math.max(0, this.open))
-    }
+    const sent = Math.round(this.sent)
     return {
-      sent: Math.round(total),
-      ...counts,
+      sent,
+      ...roundToSum({ ...this.#counts, open: Math.max(0, this.open) }, sent),
       retries: Math.round(this.retries),
       skipped: Math.round(this.#skipped),
       watching: this.watching,
@@ -89,4 +76,13 @@ function outcomeOf(result: AttemptResult): 'succeeded' | 'rejected' | 'timedOut'
   if (isSuccess(result)) return 'succeeded'
   if (result.code === 429) return 'rejected'
   return result.isTimeout === true ? 'timedOut' : 'failed'
+}
+
+/** The largest count takes the error of rounding, so a small one never falls between two reads. */
+function roundToSum<Name extends string>(counts: Record<Name, number>, sum: number): Record<Name, number> {
+  const names = Object.keys(counts) as Name[]
+  const rounded = Object.fromEntries(names.map(name => [name, Math.round(counts[name])])) as Record<Name, number>
+  const largest = names.reduce((a, b) => (counts[b] > counts[a] ? b : a))
+  rounded[largest] += sum - names.reduce((total, name) => total + rounded[name], 0)
+  return rounded
 }

@@ -483,7 +483,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('kubernetes', 'feature-gates names object yaml kinds network container-environment volumes topology'),
       'lib/tools/manifests'
     ],
-    types: ['lib/kubernetes/kubelet']
+    types: ['lib/containers/simulated']
   },
   'lib/tools/exports/node': {
     imports: [
@@ -772,7 +772,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('store', 'operations member'),
       'lib/kubernetes/container-environment',
       ...of('kubernetes', 'names network'),
-      ...of('containers', 'runtime simulated'),
+      ...of('containers', 'cpu runtime simulated'),
       ...base,
       ...of('kubernetes', 'feature-gates health client kubelet object'),
       'lib/faults',

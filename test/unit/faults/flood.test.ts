@@ -59,7 +59,7 @@ testAndHeal('options that would have no effect are rejected', async t => {
     [{ request: 'list widgets.example.com', encoding: 'protobuf' }, /only json/],
     [{ selector: 'a in (' }, /selector: /],
     [{ rate: undefined }, /needs rate/],
-    [{ rate: 10_001 }, /from 0.01 to 10000/],
+    [{ rate: 10_001 }, /at most 10000 requests a second/],
     [{ watchers: 2 }, /applies to watch/],
     [{ sizeBytes: 5 }, /applies only to `create/],
     [{ backoff: '1s' }, /no effect without retries/]

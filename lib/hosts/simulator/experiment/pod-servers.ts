@@ -124,9 +124,14 @@ export class PodServers implements SimulatedPeers {
 
   /** Returns nothing if the pod's container has served the call in time. */
   *#waitInQueue(pod: Pod, connection: SimulatedConnection): Flow<'silent' | 'reset' | undefined> {
+    // A message from the API server's machine would add a third round trip over a faulty link.
+    const { links } = this.#nodes.current.conditions
+    const { nodeName = '' } = pod.spec
+    if ((links[`${connection.origin}>${nodeName}`] ?? links[`${nodeName}>${connection.origin}`]) !== undefined)
+      return undefined
     const [server] = this.#addresses.containersFor(pod, connection.listener.port)
     const id = this.#tableOf(pod)?.idOf(pod.metadata.uid, server?.name ?? '') ?? ''
-    const shim = shimAddress<CpuService>(pod.spec.nodeName ?? '')
+    const shim = shimAddress<CpuService>(nodeName)
     const timeoutMs = connection.remainingMs()
     if (connection.payload.kind === 'dial') {
       const turn = yield* ask(shim, timeoutMs, 'awaitTurn', { id, timeoutMs, isDial: true })

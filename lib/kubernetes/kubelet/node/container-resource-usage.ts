@@ -1,6 +1,6 @@
 // Computes the resource usage of containers. A simulated process cannot be measured, so it reports at least a constant
-// synthetic amount: a fraction of its request, or a small amount if it has none. Real containers are measured, a program
-// that reports its own usage is trusted, and pod annotations override both. The CPU time of calls adds to those.
+// synthetic amount: a fraction of its request, or a small amount if it has none. Real containers are measured, a
+// program that reports its own usage is trusted, and pod annotations override both. Calls add to those.
 
 import {
   type ContainerDiskUsage,

@@ -3,7 +3,7 @@
 // The calls of one step are a cohort. It first has to connect, and then has a place in the container's queue. It is
 // served when the container's work has reached that place, so it notices if the container slows down, pauses or exits.
 
-import { chanceWaitMs, type QueueState, synResendMs, workTimeMs } from '../../../containers/cpu/index.js'
+import { chanceWaitMs, type QueueState, roomIn, synResendMs, workTimeMs } from '../../../containers/cpu/index.js'
 import { type Batch, callsIn, type Ledger, results } from './ledger.js'
 
 interface Cohort {
@@ -91,7 +91,7 @@ export class OpenCalls {
     this.#containerId = containerId
   }
 
-  /** Lets the cohorts whose next try is due get into the queue, or be refused. */
+  /** The cohorts whose next try is due get into the queue as far as it has room, or are refused. */
   #reconnect({ fromMs, nowMs }: Step, queue: QueueState | undefined): void {
     const triesAt = (atMs: number, { sentMs }: Cohort): number =>
       Math.floor(Math.log2((atMs - sentMs) / synResendMs + 1))
@@ -99,10 +99,17 @@ export class OpenCalls {
       triesAt(nowMs, cohort) > triesAt(fromMs, cohort) ? 'due' : 'later'
     )
     this.#connecting = later
+    if (queue === undefined) {
+      for (const { batch, share, sentMs } of due) this.#ledger.settle(batch, share, results.refused, nowMs - sentMs)
+      return
+    }
+    const dueCalls = due.reduce((sum, { batch, share }) => sum + callsIn(batch) * share, 0)
+    this.lateCalls = Math.min(dueCalls, roomIn(queue))
+    const admittedShare = dueCalls === 0 ? 1 : this.lateCalls / dueCalls
+    const halfway = { ...queue, backlogMs: queue.backlogMs + (this.lateCalls * queue.callMs) / 2 }
     for (const cohort of due) {
-      if (queue === undefined) this.#ledger.settle(cohort.batch, cohort.share, results.refused, nowMs - cohort.sentMs)
-      else this.#enqueue(cohort, queue)
-      this.lateCalls += callsIn(cohort.batch) * cohort.share
+      if (admittedShare > 0) this.#enqueue({ ...cohort, share: cohort.share * admittedShare }, halfway)
+      if (admittedShare < 1) this.#connecting.push({ ...cohort, share: cohort.share * (1 - admittedShare) })
     }
   }
 

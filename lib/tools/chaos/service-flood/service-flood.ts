@@ -4,7 +4,7 @@
 // Its messages and its work depend on the number of nodes and endpoints, and not on the rate. After the flood's end,
 // its open calls still finish, but none is retried.
 
-import type { FloodTarget, OfferedCalls, OfferReply } from '../../../containers/cpu/index.js'
+import type { CallOffer, FloodTarget, OfferedCalls, OfferReply } from '../../../containers/cpu/index.js'
 import { shimAddress } from '../../../containers/runtime/index.js'
 import type { CallSpread, SpreadProtocol } from '../../../kubernetes/fabric/index.js'
 import {
@@ -19,6 +19,7 @@ import {
   ask,
   type Context,
   type Flow,
+  type FlowHandle,
   outside,
   type ParallelFlows,
   type Ref,
@@ -53,6 +54,7 @@ export class ServiceFlood {
   readonly #ctx: Context<unknown>
   readonly #spec: ServiceFloodSpec
   readonly #joins: ParallelFlows
+  readonly #flow: FlowHandle
   readonly #ledger: Ledger
   readonly #service: ServiceWatch
   readonly #endpoints = new Map<string, Endpoint>()
@@ -76,7 +78,7 @@ export class ServiceFlood {
     this.#service = new ServiceWatch(ctx, spec)
     this.#dropped = new OpenCalls(this.#ledger, spec.timeoutMs)
     this.follow(plan)
-    ctx.run(this.#run())
+    this.#flow = ctx.run(this.#run())
   }
 
   get tally(): Ledger['tally'] {
@@ -98,6 +100,12 @@ export class ServiceFlood {
     this.#endedAtMs = Math.min(this.#endedAtMs, this.#ctx.nowMs)
     this.#ledger.giveUp()
     this.start.report(undefined)
+  }
+
+  /** Forgets the open calls, so that another flood can have this one's ID. */
+  discard(): void {
+    this.#flow.cancel()
+    this.#service.stop()
   }
 
   *#run(): Flow<void> {
@@ -129,13 +137,13 @@ export class ServiceFlood {
     }
     const problem = this.#service.findProblem()
     if (problem !== undefined) return problem
-    yield* this.#load(0)
+    yield* this.#load(0, 0)
     const endpoints = [...this.#endpoints.values()]
     const obstacle = endpoints.map(describeObstacle).find(text => text !== undefined)
     if (obstacle !== undefined) return `${obstacle}, and a flood makes no real calls: use a load generator`
     const [first] = endpoints
     if (first === undefined || endpoints.some(({ reply }) => reply !== 'other port')) {
-      yield* this.#load(this.hasEnded ? 0 : this.#spec.load.rate)
+      yield* this.#load(this.hasEnded ? 0 : this.#spec.load.rate, 0)
       return undefined
     }
     const { pod, port } = first.destination
@@ -144,7 +152,7 @@ export class ServiceFlood {
 
   *#step(startMs: number, fromMs: number, nowMs: number): Flow<void> {
     const { load } = this.#spec
-    const { division, senders } = yield* this.#load(this.hasEnded ? 0 : rateAt(load, nowMs - startMs))
+    const { division, senders } = yield* this.#load(this.hasEnded ? 0 : rateAt(load, nowMs - startMs), nowMs - fromMs)
     const dueBy = (atMs: number): number => countUntil(load, Math.max(0, Math.min(atMs, this.#endedAtMs) - startMs))
     const dueCalls = this.#unsentCalls + senders * (dueBy(nowMs) - dueBy(fromMs))
     const newCalls = Math.floor(dueCalls)
@@ -156,7 +164,7 @@ export class ServiceFlood {
   }
 
   /** Gives each endpoint its share of the calls, if each sender has this rate. */
-  *#load(rate: number): Flow<{ readonly division: Division; readonly senders: number }> {
+  *#load(rate: number, sinceMs: number): Flow<{ readonly division: Division; readonly senders: number }> {
     const { spreads, triesOthers } = yield* this.#readRules()
     const podAt = (address: string): Pod | undefined => this.#service.podAt(address)
     const division = divideCalls(spreads, this.#links, podAt)
@@ -175,8 +183,9 @@ export class ServiceFlood {
     const senders = this.#spec.nodes === undefined ? 1 : spreads.reduce((sum, { nodes }) => sum + nodes.length, 0)
     const totalRate = this.hasEnded ? 0 : rate * senders + this.#retriesPerSecond
     const byNode = Map.groupBy(this.#endpoints.values(), ({ destination }) => destination.pod.spec.nodeName ?? '')
-    const { losses } = this.#service
-    yield* this.#joins.all([...byNode].map(([node, endpoints]) => this.#offer(node, endpoints, totalRate, losses)))
+    const { id: flood, timeoutMs } = this.#spec
+    const terms = { flood, sinceMs, forMs: offerLifetimeMs, timeoutMs, losses: this.#service.losses }
+    yield* this.#joins.all([...byNode].map(([node, endpoints]) => this.#offer(node, endpoints, totalRate, terms)))
     return { division, senders }
   }
 
@@ -204,22 +213,16 @@ export class ServiceFlood {
     for (const [, { shares }] of others) shares.set(0, (shares.get(0) ?? 0) + freedShare / others.length)
   }
 
-  *#offer(node: string, endpoints: readonly Endpoint[], rate: number, losses: ServiceWatch['losses']): Flow<void> {
+  *#offer(node: string, endpoints: readonly Endpoint[], rate: number, terms: Omit<CallOffer, 'calls'>): Flow<void> {
     const calls = endpoints.map(endpoint => offeredCallsOf(endpoint, rate))
-    const replies = yield* this.#askShim(node, calls, losses)
+    const replies = yield* this.#askShim(node, { ...terms, calls })
     for (const [index, endpoint] of endpoints.entries())
       endpoint.reply = typeof replies === 'string' ? replies : (replies[index] as OfferReply)
   }
 
-  *#askShim(
-    node: string,
-    calls: readonly OfferedCalls[],
-    losses: ServiceWatch['losses']
-  ): Flow<readonly OfferReply[] | 'silent' | 'refused' | 'elsewhere'> {
+  *#askShim(node: string, offer: CallOffer): Flow<readonly OfferReply[] | 'silent' | 'refused' | 'elsewhere'> {
     if (this.#silentNodes.has(node)) return 'silent'
     if (this.#stoppedNodes.has(node)) return 'refused'
-    const { id: flood, timeoutMs } = this.#spec
-    const offer = { flood, forMs: offerLifetimeMs, timeoutMs, losses, calls }
     const reply = yield* ask(shimAddress<FloodTarget>(node), replyTimeoutMs, 'offerCalls', offer)
     if (reply.ok) return reply.value
     if (reply.error.code === 'timeout') return 'silent'
@@ -263,6 +266,7 @@ function offeredCallsOf({ destination, open }: Endpoint, rate: number): OfferedC
     address,
     port,
     isPortLikely: ports.length === 0 || ports.includes(port),
-    callsPerSecond: rate * arrivingShareOf(destination) + (1000 * open.lateCalls) / stepMs
+    callsPerSecond: rate * arrivingShareOf(destination),
+    lateCalls: open.lateCalls
   }
 }

@@ -1,7 +1,6 @@
 // Tests container resource usage, the permissions that requests to the kubelet need, and the node's log listing.
 
 import t from 'tap'
-import { CpuMeter } from '../../../../lib/containers/stand-in/cpu-meter.js'
 import type { Pod } from '../../../../lib/kubernetes/kinds/index.js'
 import { type ObservedUsage, UsageMeter } from '../../../../lib/kubernetes/kubelet/index.js'
 import { usageOf } from '../../../../lib/kubernetes/kubelet/node/container-resource-usage.js'
@@ -18,7 +17,7 @@ const podWith = (annotations: Record<string, string>, requests?: Record<string, 
 const noWork: ObservedUsage = { cpuCores: 0, memoryBytes: 0 }
 
 t.test(
-  "a container's reported resource usage comes from annotations, or from a fraction of its requests plus measured usage",
+  "a container's reported resource usage comes from annotations, or from its work, but is at least a fraction of its requests",
   async t => {
     const cpu = (pod: Pod, container = 0, work = noWork): number =>
       usageOf(pod, pod.spec.containers[container] as never, work).cpuCores
@@ -35,11 +34,16 @@ t.test(
     const baseline = cpu(podWith({}, { cpu: '1' }))
     t.ok(baseline >= 0.1 && baseline <= 0.3, 'the baseline is a fraction of the request')
     t.equal(cpu(podWith({}, { cpu: '1' })), baseline, 'the baseline is constant')
-    t.equal(
-      cpu(podWith({}, { cpu: '1' }), 0, { cpuCores: 2, memoryBytes: 0 }),
-      baseline + 2,
-      'observed work is added to the baseline'
-    )
+    const withCalls = (pod, cores: number, limit?: string): number => {
+      const container = { ...pod.spec.containers[0], resources: { requests: { cpu: '1' }, limits: { cpu: limit } } }
+      return usageOf(pod, container, noWork, { cores, seconds: 0, steadyShare: 1 }).cpuCores
+    }
+    const annotated = podWith({ 'kabuki.dev/cpu-usage': '250m' })
+    t.equal(withCalls(podWith({}), 0.05), baseline, 'a little work hides in the baseline')
+    t.equal(withCalls(podWith({}), 2), 2, 'the baseline does not add to more work')
+    t.equal(withCalls(annotated, 0.5), 0.75, 'calls add to an annotation')
+    t.equal(withCalls(annotated, 2, '1'), 1, 'the limit caps the sum')
+    t.equal(withCalls(annotated, 2, '100m'), 0.25, 'it does not cap the annotation')
     t.equal(
       cpu(podWith({}, { cpu: '1' }), 0, { cpuCores: 2, memoryBytes: 0, isWhole: true }),
       2,
@@ -51,18 +55,15 @@ t.test(
     const view = (name: string) =>
       name === 'app' ? ({ run: { id: 'r1', phase: 'running', startedAtMs: 0 } } as never) : undefined
     const sample = (atMs: number) =>
-      meter.sample([{ pod: podWith({ 'kabuki.dev/cpu-usage': '500m' }), view }], new Map(), atMs)
+      meter.sample(
+        [{ pod: podWith({ 'kabuki.dev/cpu-usage': '500m' }), view }],
+        { programs: new Map(), period: { fromMs: 0, untilMs: atMs } },
+        atMs
+      )
     t.equal(sample(10_000).pods[0]?.containers[0]?.cpuSeconds, 5)
     t.equal(sample(14_000).pods[0]?.containers[0]?.cpuSeconds, 7, 'CPU time accumulates')
   }
 )
-
-t.test('the CPU meter reports recent CPU usage', async t => {
-  const work = new CpuMeter()
-  for (let ms = 0; ms < 15_000; ms += 100) work.add(50, 1e12 + ms)
-  t.equal(work.cores(1e12 + 14_900), 0.5)
-  t.equal(work.cores(1e12 + 60_000), 0, 'usage drops to zero after an idle period')
-})
 
 t.test('each kubelet path requires permission on the matching node subresource', async t => {
   const rows: [path: string, one: string][] = [

@@ -61,7 +61,12 @@ export class Cluster {
     const kubeletArgs: KubeletArgs = { node: 'worker-1', podPrefix: '127.9.2', apiservers: [apiAddress], ...args }
     const children = [
       { address: kubeletAddress, actor: 'kubelet', args: kubeletArgs, thread: kubeletAddress, countsRestarts: true },
-      { address: shimAddress, actor: isSimulated ? 'simulated-shim' : 'shim', args: containersArgs, ...placement },
+      {
+        address: shimAddress,
+        actor: isSimulated ? 'simulated-shim' : 'shim',
+        args: { cpu: { cores: 8, isFree: true }, ...containersArgs },
+        ...placement
+      },
       { address: containersAddress, actor: 'containers', args: {}, ...placement },
       { address: 'worker-1/runc', actor: 'runc', args: {}, thread: 'worker-1/runc', onDemand: true as const }
     ]
