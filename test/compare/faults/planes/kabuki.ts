@@ -16,6 +16,8 @@ import {
 export const configOf = ({ nodes, storeQuotaBytes = 0 }: PlaneOptions) => ({
   timing: 'kubernetes',
   nodes,
+  // Upstream's nodes had this many when they were recorded.
+  nodeCapacity: { cpu: '2' },
   storeQuotaBytes,
   stores: 3,
   apiservers: 2,
