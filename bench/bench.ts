@@ -30,6 +30,7 @@ const scenarios: Readonly<Record<string, () => Promise<Scenario>>> = {
   definitions: async () => (await import('./crd-install.js')).definitions,
   simulator: async () => (await import('./simulator.js')).simulator,
   experiments: async () => (await import('./simulated-experiments.js')).experiments,
+  'flood-rates': async () => (await import('./simulated-experiments.js')).floodRates,
   'experiment-heap': async () => (await import('./simulated-experiments.js')).experimentHeap,
   search: async () => (await import('./bug-search.js')).search,
   check: async () => (await import('./history-checker-speed.js')).check,

@@ -27,10 +27,38 @@ steps:
   - wait: { parts: store, where: { leads: true }, count: 1 }
 `
 
+/** Six pods with probes can serve 3,000 calls a second, and lose a node. */
+const serviceUnder = (fields: string, firstSteps = ''): string => `
+cluster: { nodes: 3 }
+manifests:
+  - { apiVersion: v1, kind: Service, metadata: { name: web }, spec: { selector: { app: web }, ports: [{ port: 80 }] } }
+  - apiVersion: apps/v1
+    kind: Deployment
+    metadata: { name: web }
+    spec:
+      replicas: 6
+      selector: { matchLabels: { app: web } }
+      template:
+        metadata: { labels: { app: web } }
+        spec:
+          containers:
+            - { name: web, image: nginx, resources: { limits: { cpu: 500m } }, livenessProbe: { httpGet: { port: 80 } } }
+${fields}
+steps:
+  ${firstSteps}
+  - fault: { action: kill, targets: [worker-2], power: true, for: 1m }
+  - wait: 90s
+  - expect: { get: nodes, count: 3 }
+`
+const floodOf = (rate: number): string =>
+  serviceUnder('readyWithin: 10m', `- fault: { action: flood, targets: [service/web], rate: ${rate}, retries: 1 }`)
+
 const cases = [
   { name: 'a failover without nodes', text: failoverOf(0), count: 15 },
   { name: 'a failover with three nodes', text: failoverOf(3), count: 8 },
-  { name: 'ten idle minutes of three nodes', text: 'cluster: { nodes: 3 }\nsteps: [{ wait: 10m }]', count: 1 }
+  { name: 'ten idle minutes of three nodes', text: 'cluster: { nodes: 3 }\nsteps: [{ wait: 10m }]', count: 1 },
+  { name: 'a Service loses a node', text: serviceUnder(''), count: 1 },
+  { name: 'the same with a probe', text: serviceUnder('probes: [{ call: service/web }]'), count: 1 }
 ]
 type Case = (typeof cases)[number]
 
@@ -83,6 +111,23 @@ export const experiments: Scenario = {
     } finally {
       await ours.close()
       await theirs?.close()
+    }
+  }
+}
+
+export const floodRates: Scenario = {
+  name: 'flood-rates',
+  description: 'processor time of a simulated experiment with 100,000 calls a second; peer: the same with 100',
+  targets: [{ measurement: 'a flooded Service', at: 'least', value: 0.5, of: 'ratio' }],
+  async run() {
+    const runner = new Runner(thisCheckout)
+    const turnAt = (rate: number) => (turn: number) =>
+      runner.measureTurn({ name: 'a flooded Service', text: floodOf(rate), count: 1 }, turn)
+    try {
+      await measureInRounds(warmUpTurns, turnAt(100_000), turnAt(100))
+      return await measureInRounds(turns, turnAt(100_000), turnAt(100))
+    } finally {
+      await runner.close()
     }
   }
 }
