@@ -56,7 +56,11 @@ const floodOf = (rate: number): string =>
 const cases = [
   { name: 'a failover without nodes', text: failoverOf(0), count: 15 },
   { name: 'a failover with three nodes', text: failoverOf(3), count: 8 },
-  { name: 'ten idle minutes of three nodes', text: 'cluster: { nodes: 3 }\nsteps: [{ wait: 10m }]', count: 1 },
+  {
+    name: 'ten idle minutes of three nodes',
+    text: 'cluster: { nodes: 3 }\nsteps: [{ wait: 10m }, { expect: { get: nodes } }]',
+    count: 1
+  },
   { name: 'a Service loses a node', text: serviceUnder(''), count: 1 },
   { name: 'the same with a probe', text: serviceUnder('probes: [{ call: service/web }]'), count: 1 }
 ]
