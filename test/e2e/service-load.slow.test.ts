@@ -1,8 +1,10 @@
 // Tests that stand-ins and simulated containers on threads feel a flood of their Service.
 
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
+import { testdir } from '../support/testdir.js'
 import { statusOf } from './cli-cluster-harness.js'
 
 const manifestOf = (name: string, targetPort = 80) => `
@@ -58,4 +60,20 @@ t.test('with quick timing, a flood warns that its calls are free, and still need
   t.hasStrict(await counts(), { timedOut: 0 })
   await cluster.client.apply(manifestOf('web', 81))
   await until(async () => (await counts()).lastError === 'connection refused')
+})
+
+t.test("a flood is rejected for a pod that runs the user's code", async t => {
+  const folder = testdir(t, {
+    'app.mjs': "import http from 'node:http'\nhttp.createServer((_, reply) => reply.end()).listen(80)"
+  })
+  const images = [{ name: 'app', url: join(folder, 'app.mjs') }]
+  const { cluster } = await startWith(t, { images }, manifestOf('web').replace('image: nginx', 'image: app'))
+  // A flood starts while its Service has no endpoint yet, and skips the calls to such a pod.
+  const tryFlood = () =>
+    cluster.chaos.flood('service/web', { rate: 1, for: '1ms' }).then(
+      () => undefined,
+      error => error
+    )
+  await until(tryFlood)
+  t.match((await tryFlood()).message, /pod\/web runs your own code, and a flood makes no real calls/)
 })

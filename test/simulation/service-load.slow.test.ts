@@ -1,8 +1,11 @@
 // Tests what a flood of a Service does to a simulated cluster. The expected numbers follow from the pods' limits.
 
 import t from 'tap'
+import { SimulatedHost } from '../../lib/hosts/simulator/experiment/index.js'
+import { clusterActors as cast } from '../../lib/hosts/simulator/node/cluster-seed.js'
 import { runInSimulator } from '../../lib/hosts/simulator/node/run-chaos-experiment.js'
 import { readExperiment } from '../../lib/tools/chaos/experiment/index.js'
+import { container, exportOf, node, pod } from '../unit/tools/exports/exported-objects.js'
 import { Cluster, conditionOf, inDefault } from './simulated-cluster.js'
 
 const deployments = '/apis/apps/v1/namespaces/default/deployments'
@@ -230,6 +233,24 @@ t.test('many starts wait for the cores of a small node, except with quick timing
   }
   isNear(t, secondsToStart('kubernetes'), (20 * 0.317) / 0.5 + 1, 1.5, 'each start takes 0.3 s of a core')
   t.ok(secondsToStart('quick') < 2)
+})
+
+t.test('an exported pod has its limit, and its usage leaves a flood the rest', async t => {
+  const exported = pod('web', 'n1', undefined, { spec: { containers: [container(limited)] } })
+  Object.assign(exported.metadata, { labels: { app: 'web' }, annotations: { 'kabuki.dev/cpu-usage': '60m' } })
+  const service = { ...serviceOf('web'), metadata: { name: 'web', namespace: 'shop' } }
+  const experiment = { cluster: { stores: 1 }, export: exportOf([node('n1'), exported, service]) }
+  const host = new SimulatedHost(experiment, { cast, seed: 1 })
+  const wait = (seconds: number) => host.cluster.world.run(host.nowMs() + 1000 * seconds)
+  host.start()
+  const timeoutsAt = (rate: number) => {
+    wait(10)
+    host.inject({ action: 'flood', targets: ['service/shop/web'], rate, timeout: '1s', for: '10s' })
+    wait(15)
+    return host.cluster.list().value.ended.at(-1).flood.timedOut
+  }
+  t.equal(timeoutsAt(30), 0)
+  t.ok(timeoutsAt(50) > 250)
 })
 
 function run(fields: object) {

@@ -2,6 +2,7 @@
 
 import t from 'tap'
 import { readFault } from '../../../lib/faults/index.js'
+import { flood } from '../../../lib/faults/kinds/flood.js'
 import { parseServiceTarget } from '../../../lib/faults/targets/services.js'
 import { countUntil, rateAt, timeOfCount } from '../../../lib/kubernetes/flood/rate.js'
 
@@ -45,4 +46,11 @@ t.test('options that would have no effect on a Service are rejected', async t =>
     [{ targets: ['apiserver'] }, /needs request/]
   ] as const)
     t.throws(() => readFault({ action: 'flood', targets: ['service/web'], rate: 1, ...fields }), message)
+})
+
+t.test('a Service cannot be flooded in a cluster with real containers', async t => {
+  const resolved = { fault: { rate: 1 }, hit: { parts: [], service: { namespace: 'default', name: 'web' } } }
+  const rejectionWith = runtimes => flood.rejection(resolved, { parts: [], runtimes })
+  t.match(rejectionWith(['stand-in', 'runc']), /cannot load real containers/)
+  t.equal(rejectionWith(['stand-in']), undefined)
 })
