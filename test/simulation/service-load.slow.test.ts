@@ -184,10 +184,10 @@ t.test('a change of the price or the limit applies to a running container', asyn
 t.test('the metrics show the load late, and a new pod not at once', async t => {
   cluster.serve('metered', 1, {}, { 'kabuki.dev/cpu-usage': '20m' })
   t.strictSame(cluster.milliCoresOf('metered'), [])
-  cluster.wait(30)
+  cluster.wait(40)
   const id = cluster.flood('metered', { rate: 50 })
   const seconds = cluster.until('the load shows', () => cluster.milliCoresOf('metered')[0] === 70)
-  t.ok(seconds >= 24 && seconds <= 42, 'the calls add to the steady usage', { seconds })
+  t.ok(seconds >= 10 && seconds <= 70, 'the calls add to the steady usage', { seconds })
   cluster.inject('heal', 'service/metered')
   t.notOk(cluster.host.cluster.activeFaults.some(fault => fault.id === id))
 })

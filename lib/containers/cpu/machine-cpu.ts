@@ -3,7 +3,7 @@
 // A container that gets no call costs no message and no timer.
 
 import type { CpuSettings } from '../../kubernetes/container-environment/index.js'
-import type { ContainerReport, CpuUsage, ProbeTurn, UsagePeriod } from '../../kubernetes/kubelet/index.js'
+import type { ContainerReport, CpuUsage, ProbeTurn, UsageQuery } from '../../kubernetes/kubelet/index.js'
 import {
   type ActorFacts,
   type Context,
@@ -75,9 +75,9 @@ export class MachineCpu {
     return this.#running.get(report.config.id)?.isCalled === true ? { ...report, isCalled: true } : report
   }
 
-  measure({ fromMs, untilMs }: UsagePeriod): CpuUsage {
+  measure({ period, periodsById }: UsageQuery): CpuUsage {
     this.#node.catchUp()
-    const usageOf = (cgroup: Cgroup) => ({
+    const usageOf = (cgroup: Cgroup, { fromMs, untilMs } = period) => ({
       cores: cgroup.usage.coresDuring(fromMs, untilMs),
       seconds: cgroup.usage.totalMs / 1000,
       steadyShare: this.#node.steadyShareOf(cgroup)
@@ -85,7 +85,9 @@ export class MachineCpu {
     const busy = this.#running.values().filter(({ isCalled, cgroup }) => isCalled || cgroup.programCores > 0)
     return {
       runtime: usageOf(this.runtime.cgroup),
-      containers: Object.fromEntries(busy.map(({ identity, cgroup }) => [identity.id, usageOf(cgroup)]))
+      containers: Object.fromEntries(
+        busy.map(({ identity, cgroup }) => [identity.id, usageOf(cgroup, periodsById[identity.id])])
+      )
     }
   }
 
@@ -197,5 +199,5 @@ export const cpuHandlers = {
     cpu.change(id, { settings }),
   serveCall: (_ctx: unknown, { cpu }: Holder, { id }: Request<'serveCall'>) => cpu.serveCall(id),
   awaitTurn: (_ctx: unknown, { cpu }: Holder, probe: Request<'awaitTurn'>) => cpu.awaitTurn(probe),
-  measureCpu: (_ctx: unknown, { cpu }: Holder, period: Request<'measureCpu'>) => cpu.measure(period)
+  measureCpu: (_ctx: unknown, { cpu }: Holder, query: Request<'measureCpu'>) => cpu.measure(query)
 }

@@ -1,7 +1,7 @@
 // The messages about CPU time that a shim accepts, and those that it sends.
 
 import type { CpuSettings } from '../../kubernetes/container-environment/index.js'
-import type { CpuUsage, ProbeTurn, UsagePeriod } from '../../kubernetes/kubelet/index.js'
+import type { CpuUsage, ProbeTurn, UsageQuery } from '../../kubernetes/kubelet/index.js'
 import type { Cause } from '../../runtime/actor/index.js'
 import type { QueueState } from './call-queue.js'
 
@@ -11,7 +11,7 @@ export interface CpuService {
   serveCall(container: { readonly id: string }): boolean
   /** Lets a kubelet's probe wait in the queue. It costs nothing, and a dial only needs room there. */
   awaitTurn(probe: { readonly id: string; readonly timeoutMs: number; readonly isDial: boolean }): ProbeTurn
-  measureCpu(period: UsagePeriod): CpuUsage
+  measureCpu(query: UsageQuery): CpuUsage
 }
 
 export interface FloodTarget {

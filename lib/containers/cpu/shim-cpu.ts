@@ -1,7 +1,7 @@
 // The kubelet's side of a node's cores, which sends its requests to the shim.
 
 import type { CpuSettings } from '../../kubernetes/container-environment/index.js'
-import type { CpuUsage, ProbeTurn, RuntimeCpu, UsagePeriod } from '../../kubernetes/kubelet/index.js'
+import type { CpuUsage, ProbeTurn, RuntimeCpu, UsageQuery } from '../../kubernetes/kubelet/index.js'
 import { ask, type Context, type Flow, type Ref } from '../../runtime/actor/index.js'
 import type { CpuService } from './protocol.js'
 
@@ -27,8 +27,8 @@ export class ShimCpu implements RuntimeCpu {
     return reply.ok ? reply.value : {}
   }
 
-  *measure(period: UsagePeriod): Flow<CpuUsage | undefined> {
-    const reply = yield* ask(this.#shim, replyTimeoutMs, 'measureCpu', period)
+  *measure(query: UsageQuery): Flow<CpuUsage | undefined> {
+    const reply = yield* ask(this.#shim, replyTimeoutMs, 'measureCpu', query)
     return reply.ok ? reply.value : undefined
   }
 }

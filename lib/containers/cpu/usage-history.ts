@@ -1,7 +1,7 @@
-// Remembers how much CPU time was used in each second of the last minute. Times are on the cluster's clock.
+// Remembers how much CPU time was used in each second of the last 90. Times are on the cluster's clock.
 
 const slotMs = 1_000
-const slotsKept = 60
+const slotsKept = 90
 
 export class UsageHistory {
   totalMs = 0

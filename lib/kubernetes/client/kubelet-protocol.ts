@@ -36,6 +36,9 @@ export interface PodUsage {
   readonly uid: string
   readonly startedAtMs: number
   readonly containers: readonly ContainerUsage[]
+  /** These are present if the pod was not measured together with its node. */
+  readonly atMs?: number
+  readonly windowMs?: number
 }
 
 export interface NodeUsage extends ResourceUsage {

@@ -290,10 +290,16 @@ export interface ProbeTurn {
   readonly overload?: Overload
 }
 
-/** A period on the cluster's clock within the last minute. */
+/** A period on the cluster's clock within the last 90 s. */
 export interface UsagePeriod {
   readonly fromMs: number
   readonly untilMs: number
+}
+
+export interface UsageQuery {
+  readonly period: UsagePeriod
+  /** The containers that have a period of their own. */
+  readonly periodsById: Readonly<Record<string, UsagePeriod>>
 }
 
 export interface QueuedWork {
@@ -319,7 +325,7 @@ export interface RuntimeCpu {
   configure(id: string, settings: CpuSettings): void
   /** Waits as long as a probe would in the container's queue. A dial only needs room there. */
   awaitTurn(id: string, timeoutMs: number, isDial: boolean): Flow<ProbeTurn>
-  measure(period: UsagePeriod): Flow<CpuUsage | undefined>
+  measure(query: UsageQuery): Flow<CpuUsage | undefined>
 }
 
 export interface ContainerRuntime {

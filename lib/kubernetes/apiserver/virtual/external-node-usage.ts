@@ -28,6 +28,8 @@ export interface UsageSample extends UsageAmounts {
   readonly windowMs: number
   readonly pods: readonly {
     readonly uid: string
+    readonly atMs?: number
+    readonly windowMs?: number
     readonly containers: readonly (UsageAmounts & { readonly name: string })[]
   }[]
 }

@@ -62,7 +62,7 @@ export function* podMetrics(
     )
     if (usage === undefined || podUsage === undefined) continue
     const containers = podUsage.containers.map(container => ({ name: container.name, usage: formatUsage(container) }))
-    items.push({ metadata: metricsMetadata(metadata), ...timesOf(usage), containers })
+    items.push({ metadata: metricsMetadata(metadata), ...timesOf({ ...usage, ...podUsage }), containers })
   }
   return buildResponse(version, 'PodMetrics', 'pods', name, items)
 }

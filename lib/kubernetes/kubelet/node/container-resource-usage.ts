@@ -13,7 +13,7 @@ import {
 import { amountOf, annotatedValue, cpuSettingsOf } from '../../container-environment/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
 import { cpuUsageAnnotation, memoryUsageAnnotation } from '../../names/index.js'
-import type { CpuUsage, ObservedUsage, QueuedWork, UsagePeriod } from '../container-runtime-interface.js'
+import type { CpuUsage, ObservedUsage, QueuedWork } from '../container-runtime-interface.js'
 import { type ContainerView, containersOf } from '../container-state-snapshot.js'
 
 interface Counters {
@@ -22,8 +22,6 @@ interface Counters {
   readonly callSeconds: number
 }
 
-/** A container that is younger has no rate yet. */
-export const ageMsMin = 1_000
 const noCalls: QueuedWork = { cores: 0, seconds: 0, steadyShare: 1 }
 export const pageBytes = 4_096
 const noWork: ObservedUsage = { cpuCores: 0, memoryBytes: 0 }
@@ -39,8 +37,6 @@ const baseDiskUsage: ContainerDiskUsage = { rootBytes: 28_672, logBytes: 4_096 }
 export interface Observation {
   readonly programs: ReadonlyMap<string, ObservedUsage>
   readonly cpu?: CpuUsage | undefined
-  /** The period over which `cpu` is averaged. */
-  readonly period: UsagePeriod
 }
 
 export class UsageMeter {
@@ -77,7 +73,7 @@ export class UsageMeter {
     }
     return {
       ...sumUsage([systemUsage, ...podUsages.flatMap(({ containers }) => containers)]),
-      atMs: observation.period.untilMs,
+      atMs: nowMs,
       windowMs: usageWindowMs,
       pods: podUsages,
       otherDiskBytes: 0
@@ -88,15 +84,13 @@ export class UsageMeter {
     pod: Pod,
     container: Container,
     run: { readonly id: string; readonly startedAtMs: number },
-    { programs, cpu, period }: Observation,
+    { programs, cpu }: Observation,
     nowMs: number
   ): ContainerUsage {
     const work = programs.get(run.id) ?? noWork
     const calls = cpu?.containers[run.id] ?? noCalls
     const usageAt = (cores: number): ObservedUsage => usageOf(pod, container, work, { ...calls, cores })
-    // A young container is averaged over its life.
-    const lifeMs = Math.max(ageMsMin, period.untilMs - run.startedAtMs)
-    const { cpuCores, memoryBytes } = usageAt(calls.cores * Math.max(1, usageWindowMs / lifeMs))
+    const { cpuCores, memoryBytes } = usageAt(calls.cores)
     const before = this.#containers.get(run.id) ?? { atMs: run.startedAtMs, cpuSeconds: 0, callSeconds: 0 }
     const elapsedSeconds = Math.max(0, nowMs - before.atMs) / 1000
     const callSeconds = Math.max(before.callSeconds, calls.seconds)

@@ -3,13 +3,14 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ClientContext, type NodeUsage, usageWindowMs } from '../../client/index.js'
-import type { UsagePeriod } from '../container-runtime-interface.js'
-import { containersOf } from '../container-state-snapshot.js'
+import type { UsagePeriod, UsageQuery } from '../container-runtime-interface.js'
+import { type ContainerRun, containersOf } from '../container-state-snapshot.js'
 import type { Evictor } from '../eviction/evictor.js'
 import type { PodWorker } from '../pods/worker.js'
 import type { PodWorkers } from '../pods/workers.js'
-import { ageMsMin, UsageMeter } from './container-resource-usage.js'
+import { UsageMeter } from './container-resource-usage.js'
 import type { NodeRuntimes } from './runtime-selection.js'
+import { UsageSamples } from './usage-samples.js'
 
 interface UsageCollectorDependencies {
   readonly ctx: ClientContext
@@ -20,51 +21,61 @@ interface UsageCollectorDependencies {
   readonly resolutionMs: number
 }
 
-/**
- * cAdvisor samples a container every 10 to 20 s, and some scrapes find no new sample. With this age, a step of load and
- * a new pod show about as late as they do upstream (`npm run compare -- load --only calibration`).
- */
-const sampleAgeMs = 10_000
-
 export class UsageCollector {
   readonly #dependencies: UsageCollectorDependencies
   readonly #meter = new UsageMeter()
-  /** The nodes' samples are not taken at the same time. */
-  readonly #phaseMs: number
+  readonly #samples = new WeakMap<ContainerRun, UsageSamples>()
+  /** With a fixed phase, an autoscaler that is created at the start would always read a fresh scrape. */
+  #phaseMs: number | undefined
 
   constructor(dependencies: UsageCollectorDependencies) {
     this.#dependencies = dependencies
-    this.#phaseMs = dependencies.ctx.clusterMs
   }
 
   /** Leaves out the CPU time of calls, which evictions do not depend on. */
   collectMemoryAndDisk(): Flow<NodeUsage> {
-    return this.#collect(new UsageMeter(), periodUntil(this.#dependencies.ctx.clusterMs), false)
+    return this.#collect(new UsageMeter(), undefined)
   }
 
   collect(): Flow<NodeUsage> {
-    return this.#collect(this.#meter, periodUntil(this.#dependencies.ctx.clusterMs), true)
+    return this.#collect(this.#meter, { period: periodUntil(this.#dependencies.ctx.clusterMs), periodsById: {} })
   }
 
   /** Returns what a metrics server would have from its last scrape. Real containers have no past to read. */
   *collectScraped(): Flow<NodeUsage> {
-    const { ctx, resolutionMs, runtimes } = this.#dependencies
+    const { ctx, resolutionMs, runtimes, workers } = this.#dependencies
     if (resolutionMs === 0 || runtimes.defaultRuntime.cpu === undefined) return yield* this.collect()
-    const scrapedMs = this.#phaseMs + Math.floor((ctx.clusterMs - this.#phaseMs) / resolutionMs) * resolutionMs
-    const sampledMs = Math.floor((scrapedMs - sampleAgeMs) / 1000) * 1000
-    const usage = yield* this.#collect(this.#meter, periodUntil(sampledMs), true)
-    const isMeasured = ({ startedAtMs }: { readonly startedAtMs: number }): boolean =>
-      startedAtMs + ageMsMin <= sampledMs
-    return { ...usage, pods: usage.pods.filter(({ containers }) => containers.every(isMeasured)) }
+    this.#phaseMs ??= 1000 * Math.floor((ctx.random() * resolutionMs) / 1000)
+    const scrapedMs = ctx.clusterMs - ((ctx.clusterMs - this.#phaseMs) % resolutionMs)
+    const periodsById: Record<string, UsagePeriod> = {}
+    const periodsByPod = new Map<string | undefined, UsagePeriod | undefined>()
+    for (const worker of workers.values()) {
+      const periods = runsOf(worker)
+        .filter(({ phase }) => phase === 'running')
+        .map(run => {
+          const samples = this.#samples.getOrInsertComputed(run, () => new UsageSamples(run.startedAtMs, ctx.random))
+          const period = samples.periodAt(scrapedMs, resolutionMs)
+          if (period !== undefined) periodsById[run.id] = period
+          return period
+        })
+      periodsByPod.set(worker.pod.metadata.uid, oldestOf(periods))
+    }
+    const usage = yield* this.#collect(this.#meter, { period: periodUntil(scrapedMs), periodsById })
+    const pods = usage.pods.flatMap(pod => {
+      const period = periodsByPod.get(pod.uid)
+      return period === undefined ? [] : { ...pod, atMs: period.untilMs, windowMs: period.untilMs - period.fromMs }
+    })
+    return { ...usage, atMs: scrapedMs, pods }
   }
 
-  *#collect(meter: UsageMeter, period: UsagePeriod, hasCalls: boolean): Flow<NodeUsage> {
+  *#collect(meter: UsageMeter, query: UsageQuery | undefined): Flow<NodeUsage> {
     const { ctx, workers, runtimes, evictor } = this.#dependencies
     const pods = [...workers.values()]
-    const programs = yield* runtimes.gather(pods, containerIdsOf, (runtime, ids) => runtime.measureUsage(ids))
-    const cores = hasCalls ? pods.find(({ runtime }) => runtime.cpu !== undefined)?.runtime.cpu : undefined
-    const cpu = cores && (yield* cores.measure(period))
-    const usage = meter.sample(pods, { programs, cpu, period }, ctx.clusterMs)
+    const idsOf = (worker: PodWorker): string[] => runsOf(worker).map(({ id }) => id)
+    const programs = yield* runtimes.gather(pods, idsOf, (runtime, ids) => runtime.measureUsage(ids))
+    const cores = pods.find(({ runtime }) => runtime.cpu !== undefined)?.runtime.cpu
+    const cpu = query && cores && (yield* cores.measure(query))
+    const usage = meter.sample(pods, { programs, cpu }, ctx.clusterMs)
     const { memory, disk } = evictor.externalUsage
     return { ...usage, memoryBytes: usage.memoryBytes + memory, otherDiskBytes: disk }
   }
@@ -72,5 +83,11 @@ export class UsageCollector {
 
 const periodUntil = (untilMs: number): UsagePeriod => ({ fromMs: untilMs - usageWindowMs, untilMs })
 
-const containerIdsOf = (worker: PodWorker): readonly string[] =>
-  containersOf(worker.pod).flatMap(({ name }) => worker.view(name)?.run?.id ?? [])
+/** A pod has metrics only if all of its containers do. */
+function oldestOf(periods: readonly (UsagePeriod | undefined)[]): UsagePeriod | undefined {
+  const known = periods.filter(period => period !== undefined)
+  return known.length < periods.length ? undefined : known.sort((a, b) => a.untilMs - b.untilMs)[0]
+}
+
+const runsOf = (worker: PodWorker): ContainerRun[] =>
+  containersOf(worker.pod).flatMap(({ name }) => worker.view(name)?.run ?? [])

@@ -55,11 +55,7 @@ t.test(
     const view = (name: string) =>
       name === 'app' ? ({ run: { id: 'r1', phase: 'running', startedAtMs: 0 } } as never) : undefined
     const sample = (atMs: number) =>
-      meter.sample(
-        [{ pod: podWith({ 'kabuki.dev/cpu-usage': '500m' }), view }],
-        { programs: new Map(), period: { fromMs: 0, untilMs: atMs } },
-        atMs
-      )
+      meter.sample([{ pod: podWith({ 'kabuki.dev/cpu-usage': '500m' }), view }], { programs: new Map() }, atMs)
     t.equal(sample(10_000).pods[0]?.containers[0]?.cpuSeconds, 5)
     t.equal(sample(14_000).pods[0]?.containers[0]?.cpuSeconds, 7, 'CPU time accumulates')
   }
