@@ -56,9 +56,9 @@ t.test('a call to a port that its pod does not declare gives no verdict', async 
   t.equal(await outcome({ targetPort: 81, simulator: { assumePorts: true } }), 'passed')
 })
 
-t.test('a bound on latency can fail in the simulator, but cannot pass', async t => {
+t.test('a bound on latency has a verdict in the simulator, and feels a slow link', async t => {
   const probe = { latency: { p50: { atMost: '100ms' } } }
-  t.match(await outcome({ probe }), /^error: .*time that a server computes/)
+  t.equal(await outcome({ probe }), 'passed')
   const steps = [{ fault: { action: 'slow', targets: ['pod/web-*'], by: '100ms' } }, { wait: '9s' }]
   t.equal(await outcome({ probe, steps }), 'failed')
 })
