@@ -69,7 +69,7 @@ function simulatedSubject(): ClusterUnderTest {
 const requiredTargets = {
   part: [[nodes], [components], [neededMembers]],
   component: [[stoppable]],
-  apiserver: [[apiserver]],
+  server: [[apiserver]], // test/simulation/service-load.slow.test.ts floods Services.
   'part or pod': [[nodes], [components], [neededMembers], [pods]],
   machine: [[nodes, neededMembers, members]],
   'pod or machine': [[neededMembers, members]], // Only real containers have faulty volumes.
