@@ -64,7 +64,7 @@ class TestNode {
         supervisor: 'root/all',
         images: modules
       }),
-      inOwnThread('worker-1/shim', 'shim', { modules }, { onDemand: true }),
+      inOwnThread('worker-1/shim', 'shim', { modules, cpu: { cores: 8, isFree: true } }, { onDemand: true }),
       inOwnThread('worker-1/containers', 'containers', {}, { onDemand: true })
     ]
     await runtime.startActor('root/hand', 'hand', {})
