@@ -36,33 +36,35 @@ export interface MissContext {
   readonly hasWebhooks: boolean
 }
 
-/** `pods` is undefined if the pods could not be read. */
+/** `pods` is undefined if the pods could not be read. Then any pod may be among them. */
 export function couldChange(
   { aspect }: FaultMiss,
   pods: readonly MissedPod[] | undefined,
   observed: Observed,
   { isSimulator, hasWebhooks }: MissContext
 ): boolean {
-  if (aspect === 'cluster' || pods === undefined) return true
+  const mayHavePod = (matches: (missed: MissedPod) => boolean): boolean => pods?.some(matches) ?? true
   const isOfApplication = observed.of !== 'components'
   const dependsOn = (missed: MissedPod): boolean =>
     isSimulated(missed) && !hasWebhooks ? isSelected(missed, observed) : isOfApplication
   switch (aspect) {
+    case 'cluster':
+      return true
     case 'pods':
-      return pods.some(dependsOn)
+      return mayHavePod(dependsOn)
     case 'host network':
-      return pods.some(missed => missed.pod.spec.hostNetwork === true && dependsOn(missed))
+      return mayHavePod(missed => missed.pod.spec.hostNetwork === true && dependsOn(missed))
     case 'calls':
-      return !isSimulator && isOfTraffic(observed) && pods.some(dependsOn)
+      return !isSimulator && isOfTraffic(observed) && mayHavePod(dependsOn)
     case 'programs':
-      return pods.some(({ imitations }) => (imitations.includes(null) ? isOfApplication : looksInside(observed)))
+      return mayHavePod(({ imitations }) => (imitations.includes(null) ? isOfApplication : looksInside(observed)))
     case 'node ports':
       return observed.of === 'calls' && typeof observed.call !== 'string' && observed.call.via === 'nodePort'
     // A workload has its own rule for this, which knows the pods that hold its data.
     case 'unsynced data':
-      return looksInside(observed) && pods.some(hasVolumeOnDisk)
+      return looksInside(observed) && mayHavePod(hasVolumeOnDisk)
     case 'failed syncs':
-      return pods.length > 0 && (looksInside(observed) || observed.of === 'workload')
+      return pods?.length !== 0 && (looksInside(observed) || observed.of === 'workload')
   }
 }
 
