@@ -4,7 +4,13 @@
 import t from 'tap'
 import { Probes } from '../compare/faults/experiment.js'
 import { gateSeed } from '../compare/faults/is-gate.js'
-import { type Cell, columnResultsOf, formatCellShare, judgeColumn } from '../compare/faults/matrix/judge-column.js'
+import {
+  type Cell,
+  columnResultsOf,
+  formatCellShare,
+  judgeCeiling,
+  judgeColumn
+} from '../compare/faults/matrix/judge-column.js'
 import { isKnownDifference } from '../compare/faults/matrix/known-differences.js'
 import { isRecorded } from '../compare/faults/matrix/recording.js'
 import { experimentOf } from '../compare/faults/matrix/run-column.js'
@@ -31,4 +37,7 @@ for (const column of open.filter(isRecorded))
     )
   })
 
-t.test('the share of matching cells is printed', async t => t.comment(formatCellShare(judged, true)))
+t.test('the share of matching cells is printed', async t => {
+  const ceiling = open.flatMap(column => judgeCeiling(column, true)).filter(cell => !isSealed(cell))
+  t.comment(formatCellShare(judged, ceiling, true))
+})

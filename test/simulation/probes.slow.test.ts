@@ -2,6 +2,7 @@
 // upstream. Only the known differences may differ.
 
 import t from 'tap'
+import { judgeHeldOut, referencesOf } from '../compare/faults/ceiling.js'
 import { experiments } from '../compare/faults/experiments/index.js'
 import { gateSeed } from '../compare/faults/is-gate.js'
 import { knownDifferences } from '../compare/faults/known-differences.js'
@@ -12,6 +13,7 @@ import { formatShare } from '../support/shares.js'
 
 const recording = readRecording()
 const verdicts: boolean[] = []
+const ceiling: boolean[] = []
 
 for (const experiment of experiments.filter(SimulatedPlane.canRun))
   t.test(`clients see what they see on upstream: ${experiment.name}`, async t => {
@@ -20,12 +22,13 @@ for (const experiment of experiments.filter(SimulatedPlane.canRun))
     const names = recorded.map(([name]) => name)
     t.strictSame(Object.keys(results).sort(), names.sort(), 'upstream has a result for each probe')
     for (const [name, upstream] of recorded) {
-      const isMatch = matchesSomeRun(results[name], upstream)
+      const isMatch = matchesSomeRun(results[name], referencesOf(upstream))
+      ceiling.push(...judgeHeldOut(upstream, matchesSomeRun))
       verdicts.push(isMatch)
       if (!knownDifferences.includes(name)) t.ok(isMatch, name, { upstream, kabuki: results[name] })
     }
   })
 
 t.test('the share of matching probes is printed', async t => {
-  t.comment(formatShare(verdicts.filter(Boolean).length, verdicts.length, 'probes in the simulator'))
+  t.comment(formatShare(verdicts.filter(Boolean).length, verdicts.length, 'probes in the simulator', ceiling))
 })

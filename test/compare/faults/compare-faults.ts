@@ -3,12 +3,13 @@
 // - `--only REGEXP` selects experiments by name, and `--jobs` says how many clusters run at a time.
 // - `--recorded` uses upstream's recorded results instead of its programs.
 // - `--sim` runs kabuki in the simulator, with `--seed`.
-// - `--record` adds a run to upstream's recorded results, and does not run kabuki. With `--replace` it discards the
-//   older runs, and with `--varying` it selects the experiments whose runs disagree.
+// - `--record` runs upstream instead of kabuki, until each experiment has three recorded runs. With `--replace` it first
+//   discards the older runs, and with `--varying` it adds one run to the experiments whose runs disagree.
 // - `--verbose` also prints the probes that match.
 
 import { parseArgs } from 'node:util'
 import { formatShare } from '../../support/shares.js'
+import { ceilingRunsMin, judgeHeldOut, referencesOf } from './ceiling.js'
 import { type Experiment, Probes } from './experiment.js'
 import { experiments } from './experiments/index.js'
 import { gateSeed, isGate } from './is-gate.js'
@@ -40,12 +41,10 @@ const options = {
   verbose: { type: 'boolean' }
 } as const
 
-function addRun(recording: Recording, experiment: Experiment, results: Results, replaces = false): void {
-  for (const [name] of probesOf(recording, experiment.name))
-    if (replaces || !(name in results)) delete recording.probes[name]
+function addRun(recording: Recording, experiment: Experiment, results: Results): void {
+  for (const [name] of probesOf(recording, experiment.name)) if (!(name in results)) delete recording.probes[name]
   for (const [name, result] of Object.entries(results))
     recording.probes[name] = [...(recording.probes[name] ?? []), result]
-  console.log(`ran on upstream: ${experiment.name}`)
 }
 
 export async function compareFaults(args: string[]): Promise<boolean> {
@@ -63,10 +62,13 @@ export async function compareFaults(args: string[]): Promise<boolean> {
   const onUpstream: Runner = ({ name }, onStarted) => runOnUpstream(name, onStarted)
   if (values.record) {
     const programs = requireUpstream()
-    return runAll(selected, jobs, onUpstream, (experiment, results) => {
-      const latest = readRecording()
-      addRun(latest, experiment, results, values.replace)
-      writeRecording({ ...latest, programs })
+    if (values.replace) for (const experiment of selected) addRun(recording, experiment, {})
+    const missingCountOf = ({ name }: Experiment): number =>
+      values.varying ? 1 : ceilingRunsMin - (probesOf(recording, name)[0]?.[1].length ?? 0)
+    const missing = selected.flatMap(each => Array.from({ length: missingCountOf(each) }, () => each))
+    return runAll(missing, jobs, onUpstream, (experiment, results) => {
+      addRun(recording, experiment, results)
+      writeRecording({ ...recording, programs })
     })
   }
   // A new run joins the recorded ones, because one run does not show every result of a probe that varies.
@@ -75,6 +77,7 @@ export async function compareFaults(args: string[]): Promise<boolean> {
     values.recorded || (await runAll(selected, jobs, onUpstream, (...run) => addRun(recording, ...run)))
 
   const counts = { matches: 0, known: 0, differs: 0 }
+  const ceiling: boolean[] = []
   const onKabuki: Runner = (experiment, onStarted) =>
     values.sim
       ? runSimulated(experiment, Number(values.seed ?? gateSeed))
@@ -84,7 +87,9 @@ export async function compareFaults(args: string[]): Promise<boolean> {
       ...probesOf(recording, experiment.name).map(([name]) => name),
       ...Object.keys(results)
     ])) {
-      const runs = recording.probes[name] ?? []
+      const recorded = recording.probes[name] ?? []
+      const runs = referencesOf(recorded)
+      ceiling.push(...judgeHeldOut(recorded, matchesSomeRun))
       const verdict = matchesSomeRun(results[name], runs)
         ? 'matches'
         : knownDifferences.includes(name)
@@ -99,6 +104,6 @@ export async function compareFaults(args: string[]): Promise<boolean> {
   })
   const total = counts.matches + counts.known + counts.differs
   console.log(`${counts.known} known differences, ${counts.differs} others`)
-  console.log(formatShare(counts.matches, total, `probes ${values.sim ? 'in the simulator' : 'on threads'}`))
+  console.log(formatShare(counts.matches, total, `probes ${values.sim ? 'in the simulator' : 'on threads'}`, ceiling))
   return hasUpstreamRun && hasKabukiRun && (counts.differs === 0 || !isGate(values))
 }

@@ -1,6 +1,6 @@
 // Checks that the machine kept up with a recording. If it did not, the pods got less CPU time than their limits allow.
 
-import { cpus } from 'node:os'
+import { busyPercentBetween, readClocks } from '../processor-load.js'
 import type { LoadResult } from './load-generator.js'
 
 export interface MachineLoad {
@@ -14,15 +14,6 @@ export interface MachineLoad {
 
 const intervalMs = 10_000
 const limits: MachineLoad = { busyPercent: 75, busiestPercent: 95, lateP99Ms: 100, lateMaxMs: 1000 }
-
-/** Time that a hypervisor takes away is not idle, and so counts as busy. */
-const readClocks = () => ({
-  allMs: performance.now() * cpus().length,
-  idleMs: cpus().reduce((total, { times }) => total + times.idle, 0)
-})
-
-const busyPercentBetween = (from, to): number =>
-  Math.round(100 - (100 * (to.idleMs - from.idleMs)) / (to.allMs - from.allMs))
 
 /** Starts to watch the machine. The returned function ends that, and throws if the machine did not keep up. */
 export function watchMachine(): (results: readonly LoadResult[]) => MachineLoad {

@@ -232,4 +232,45 @@ const changedWhileDown: Experiment = {
   }
 }
 
-export const kubeletExperiments = [...ofKubelet, changedWhileDown, workloads, allNodes, deletedNode]
+const isolatedServer: Experiment = {
+  name: 'kubelet, isolated API server',
+  nodes: 1,
+  async run(probe) {
+    await probe.inject({ action: 'partition', target: 'control-0' })
+    await probe.at(45)
+    await createPod(probe, 'web', { nodeName: 'worker-1', ...toleratesAll })
+    probe.record(
+      'a new pod runs',
+      (await probe.when(async () => isReady(await probe.get(`${pods}/web`)), 110)) !== 'never'
+    )
+    probe.record('the node is ready', isReady(await probe.get(node)))
+  }
+}
+
+const secondDeletion: Experiment = {
+  name: 'kubelet, second deletion',
+  nodes: 1,
+  async run(probe) {
+    const container = { name: 'web', image: probe.plane.webImage, lifecycle: { preStop: { sleep: { seconds: 25 } } } }
+    await createPod(probe, 'web', { containers: [container] })
+    await requireReady(probe, 'web')
+    await probe.request('DELETE', `${pods}/web`)
+    probe.mark()
+    await probe.at(5)
+    await probe.request('DELETE', `${pods}/web`, { gracePeriodSeconds: 1 })
+    probe.record(
+      'the pod is gone',
+      await probe.when(async () => (await probe.send('GET', `${pods}/web`)).status === 404, 40)
+    )
+  }
+}
+
+export const kubeletExperiments = [
+  ...ofKubelet,
+  changedWhileDown,
+  workloads,
+  allNodes,
+  deletedNode,
+  isolatedServer,
+  secondDeletion
+]

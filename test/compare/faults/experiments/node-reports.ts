@@ -45,6 +45,21 @@ const notReady: Experiment = {
   }
 }
 
+const notReadyAtTakeover: Experiment = {
+  name: 'node reports NotReady, takeover',
+  nodes: 0,
+  async run(probe) {
+    await createNodes(probe, 'a', ['sick', 'well', 'fine'])
+    await requireUntainted(probe, 'sick')
+    await runPodOn(probe, 'web', 'sick')
+    await reportNode(probe, 'sick', readyCondition('False'))
+    await probe.plane.sleep(6)
+    await probe.inject({ action: 'kill', target: 'control-0/controller-manager' })
+    await probe.at(32)
+    probe.record('its pod is ready', isReady(await probe.get(`${pods}/web`)))
+  }
+}
+
 const swappedTaint: Experiment = {
   name: 'taint is swapped',
   nodes: 0,
@@ -136,4 +151,4 @@ const neverReports: Experiment = {
   }
 }
 
-export const nodeReportExperiments = [neverReports, notReady, swappedTaint, volume]
+export const nodeReportExperiments = [neverReports, notReady, notReadyAtTakeover, swappedTaint, volume]

@@ -77,7 +77,12 @@ export const columns: readonly Column[] = [
   { name: 'leading manager stopped', faults: on('stop', 'control-0/controller-manager') },
   { name: 'leading scheduler restarted', faults: on('restart', 'control-0/scheduler') },
   { name: 'store leader paused', faults: on('pause', 'control-2/store') },
-  { name: 'store quorum paused', faults: on('pause', ...followers) }
+  { name: 'store quorum paused', faults: on('pause', ...followers) },
+  { name: 'API servers stopped', faults: on('stop', ...both('apiserver')) },
+  { name: 'one API server killed', faults: on('kill', 'control-0/apiserver') },
+  { name: 'store disks full', faults: followers.map(target => ({ action: 'fill-disk', target })) },
+  { name: 'node loses packets', faults: [{ action: 'lose', target: victim, share: 0.1 }] },
+  { name: 'runtime paused, kubelet restarted', faults: on('pause', runtime), laterFaults: on('restart', kubelet) }
 ]
 
 export const restoreColumns: readonly Column[] = [

@@ -11,6 +11,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { ceilingRunsMin } from '../ceiling.js'
 import { Probes } from '../experiment.js'
 import { gateSeed, isGate } from '../is-gate.js'
 import { SimulatedPlane } from '../planes/simulator.js'
@@ -18,9 +19,9 @@ import { ThreadsPlane } from '../planes/threads.js'
 import { requireUpstream, runOnUpstream } from '../record-upstream.js'
 import { type Runner, runAll } from '../run-all.js'
 import { baseline } from './columns.js'
-import { type Cell, columnResultsOf, formatCellShare, judgeColumn } from './judge-column.js'
+import { type Cell, columnResultsOf, formatCellShare, judgeCeiling, judgeColumn } from './judge-column.js'
 import { isKnownDifference } from './known-differences.js'
-import { type ColumnResults, isRecorded, readRuns, runsMin, writeRuns } from './recording.js'
+import { type ColumnResults, isRecorded, readRuns, writeRuns } from './recording.js'
 import { experimentOf } from './run-column.js'
 import { isSealed } from './sealed.js'
 import { type SheetColumn, sheetColumns } from './sheets.js'
@@ -32,7 +33,7 @@ const options = {
   cache: { type: 'string' },
   sim: { type: 'boolean', default: false },
   record: { type: 'boolean' },
-  runs: { type: 'string', default: String(runsMin) },
+  runs: { type: 'string', default: String(ceilingRunsMin) },
   sealed: { type: 'boolean', default: false }
 } as const
 
@@ -42,7 +43,6 @@ function record(selected: readonly SheetColumn[], jobs: number, runs: number): P
   const missing = selected.flatMap(column => Array.from({ length: runs - readRuns(column.id).length }, () => column))
   return runAll(missing.map(experimentOf), jobs, onUpstream, ({ name }, results) => {
     writeRuns(name, [...readRuns(name), columnResultsOf(name, results)], programs)
-    console.log(`ran on upstream: ${name}`)
   })
 }
 
@@ -101,6 +101,9 @@ export async function compareMatrix(args: string[]): Promise<boolean> {
     .flatMap(column => judgeColumn(column, results, values.sim))
   const reported = cells.filter(cell => isSealed(cell) === values.sealed)
   const hasPassed = printDifferences(reported, isGate(values) && !values.sealed)
-  console.log(formatCellShare(reported, values.sim))
+  const ceiling = recorded
+    .flatMap(column => judgeCeiling(column, values.sim))
+    .filter(cell => isSealed(cell) === values.sealed)
+  console.log(formatCellShare(reported, ceiling, values.sim))
   return hasPassed && hasRun && recorded.length === selected.length
 }

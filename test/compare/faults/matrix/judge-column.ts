@@ -1,6 +1,7 @@
 // Judges each cell of a column against upstream's recorded runs.
 
 import { formatShare } from '../../../support/shares.js'
+import { heldOutOf, referencesOf } from '../ceiling.js'
 import type { Results } from '../results.js'
 import { type Comparison, compareCell, isAffected, withoutImageEvents } from './cells.js'
 import { baseline } from './columns.js'
@@ -21,10 +22,19 @@ export interface Cell extends Comparison {
 export const columnResultsOf = (id: string, results: Results): ColumnResults =>
   Object.fromEntries(Object.entries(results).map(([name, facts]) => [name.slice(`${id}: `.length), facts as Facts]))
 
-export function formatCellShare(cells: readonly Cell[], isSimulated: boolean): string {
-  const counted = cells.filter(({ counts }) => counts)
-  const matching = counted.filter(({ verdict }) => verdict === 'matches')
-  return formatShare(matching.length, counted.length, `cells ${isSimulated ? 'in the simulator' : 'on threads'}`)
+const verdictsOf = (cells: readonly Cell[]): boolean[] =>
+  cells.filter(({ counts }) => counts).map(({ verdict }) => verdict === 'matches')
+
+export function formatCellShare(cells: readonly Cell[], ceiling: readonly Cell[], isSimulated: boolean): string {
+  const verdicts = verdictsOf(cells)
+  const subject = `cells ${isSimulated ? 'in the simulator' : 'on threads'}`
+  return formatShare(verdicts.filter(Boolean).length, verdicts.length, subject, verdictsOf(ceiling))
+}
+
+/** Judges upstream's held-out run in kabuki's place. There are no cells if it has not been recorded. */
+export function judgeCeiling(column: SheetColumn, isSimulated: boolean): Cell[] {
+  const results = new Map([column.id, column.baselineId].map(id => [id, heldOutOf(readRuns(id))]))
+  return results.values().every(Boolean) ? judgeColumn(column, results, isSimulated) : []
 }
 
 /** `results` has kabuki's results by the ID of their column, including those without a fault. */
@@ -33,8 +43,8 @@ export function judgeColumn(
   results: ReadonlyMap<string, ColumnResults>,
   isSimulated: boolean
 ): Cell[] {
-  const upstream = readRuns(column.id)
-  const upstreamBaseline = readRuns(column.baselineId)
+  const upstream = referencesOf(readRuns(column.id))
+  const upstreamBaseline = referencesOf(readRuns(column.baselineId))
   const baselineEndS = endSOf({ name: baseline })
   return column.rows
     .filter(({ needsPrograms }) => !(isSimulated && needsPrograms))

@@ -2,6 +2,7 @@
 
 const groups = {
   deployments: 'apps',
+  replicasets: 'apps',
   statefulsets: 'apps',
   daemonsets: 'apps',
   jobs: 'batch',

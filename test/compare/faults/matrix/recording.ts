@@ -8,7 +8,7 @@ import type { Facts } from './observer.js'
 export type ColumnResults = Record<string, Facts>
 
 /** One run does not show what varies. */
-export const runsMin = 2
+const runsMin = 2
 
 const folder = new URL('../../../../../test/compare/faults/matrix/upstream/', import.meta.url)
 const fileOf = (id: string) => new URL(`${id.toLowerCase().replace(/[^\w/]+/g, '-')}.txt`, folder)

@@ -31,6 +31,7 @@ export function faultOf({ target, ...fault }: PlaneFault): Fault {
     if (fault.direction === undefined) return { action: 'partition', targets }
     return { action: 'cut', targets: fault.direction === 'to' ? targets.reverse() : targets, oneWay: true }
   }
+  if (fault.action === 'lose') return { ...fault, targets: [target, controlMachines.join()] }
   if (fault.action === 'reboot') return { action: 'kill', targets: [target], power: true }
   if (fault.action === 'power-off') return { action: 'kill', targets: [target], power: true, stayDown: true }
   if (fault.action === 'restart') return { action: 'kill', targets: [target] }

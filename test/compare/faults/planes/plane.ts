@@ -54,6 +54,8 @@ export type PlaneFault =
    * reaches every machine.
    */
   | { readonly action: 'partition'; readonly target: string; readonly direction?: 'to' | 'from' }
+  /** Drops this share of the packets between a machine and the control machines, in each direction. */
+  | { readonly action: 'lose'; readonly target: string; readonly share: number }
   /** The target is a node. After `power-off`, it stays down. */
   | { readonly action: 'reboot' | 'power-off'; readonly target: string }
 

@@ -62,6 +62,7 @@ export class UpstreamPlane extends HttpsClient implements Plane {
 
   async inject(fault: PlaneFault): Promise<void> {
     if (fault.action === 'partition') return this.#partition(this.#machines.get(fault.target), fault.direction)
+    if (fault.action === 'lose') return this.#losePackets(this.#machines.get(fault.target), fault.share)
     if (fault.action === 'reboot') return this.#machines.get(fault.target).kill()
     if (fault.action === 'power-off') return this.#powerOff(this.#machines.get(fault.target))
     if (fault.target.endsWith('/containers')) return this.#breakRuntime(fault)
@@ -231,6 +232,19 @@ export class UpstreamPlane extends HttpsClient implements Plane {
       )
     await onEach('replace')
     this.#repairs.push(() => onEach('delete'))
+  }
+
+  /** The receiver drops them, because a sender would get an error for its own drop. */
+  async #losePackets(machine: Machine, share: number): Promise<void> {
+    const links = this.#controls.flatMap(other => [
+      [machine, other],
+      [other, machine]
+    ])
+    const rule = `-m statistic --mode random --probability ${share} -j DROP`
+    const onEach = (verb: string) =>
+      Promise.all(links.map(([from, to]) => to.run(`iptables -w ${verb} INPUT -s ${from.address} ${rule}`)))
+    await onEach('-I')
+    this.#repairs.push(() => onEach('-D'))
   }
 
   #delaySyncs({ pid }: UpstreamService, delayMs: number): void {
