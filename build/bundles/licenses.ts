@@ -36,12 +36,28 @@ function withDependencies(folder: string): string[] {
   return [...reached].filter(found => manifestOf(found).name !== placeholder)
 }
 
-function noticeOf(folder: string): string {
+interface Notice {
+  readonly work: string
+  readonly text: string
+}
+
+function noticeOf(folder: string): Notice {
   const { name, version, license, author } = manifestOf(folder)
   const files = readdirSync(folder).filter(entry => licenseFile.test(entry))
   if (license === undefined && files.length === 0) throw new Error(`build: ${folder} names no license`)
   const text = files.map(entry => readFileSync(join(folder, entry), 'utf8').trim()).join('\n\n')
-  return `${name} ${version} (${license})\n\n${text || `Copyright ${author?.name ?? author ?? 'its authors'}. The package has no license file.`}`
+  return {
+    work: `${name} ${version} (${license})`,
+    text: text || `Copyright ${author?.name ?? author ?? 'its authors'}. The package has no license file.`
+  }
+}
+
+/** Works whose licenses differ only in white space share one copy. */
+function formatNotices(folders: readonly string[]): string[] {
+  const groups = Map.groupBy(folders.map(noticeOf), ({ text }) => text.replace(/\s+/g, ' '))
+  const worksOf = (notices: readonly Notice[]): string =>
+    [...new Set(notices.map(({ work }) => work))].sort().join('\n')
+  return [...groups.values()].map(notices => `${worksOf(notices)}\n\n${notices[0]?.text}`).sort()
 }
 
 /** Throws if a package declares no license, because it must not be redistributed then. */
@@ -50,6 +66,6 @@ export function writeLicenses(metafiles: readonly Metafile[], file: string): voi
   const folders = [...new Set([...bundled, ...schemaSources])]
     .map(folder => join(checkout, folder))
     .flatMap(folder => (prebundled.includes(manifestOf(folder).name) ? withDependencies(folder) : folder))
-  const notices = [noticeOf(checkout), ...upstreamNotices, ...new Set(folders.map(noticeOf).sort())]
+  const notices = [...formatNotices([checkout]), ...upstreamNotices, ...formatNotices(folders)]
   writeFileSync(file, `${notices.join(`\n\n${'-'.repeat(80)}\n\n`)}\n`)
 }
