@@ -1,17 +1,16 @@
 // The controller-manager actor campaigns for the Lease `kube-system/kube-controller-manager` through the API servers.
 // While it is the leader, it spawns a `controller` actor for each controller that is needed, and restarts any that die.
-// Until a controller is needed, it costs only one shared metadata watch for each kind that it is interested in.
+// It has one informer for each kind, to which they subscribe, and one connection, which they follow.
 //
 // Controllers run only while this manager holds the Lease. The exception is a cluster of several processes, where the
 // controllers that set up a process's own network always run.
 //
-// By default the controllers run in the manager's thread. Most of them watch the same kinds, and a thread receives and
-// parses each change only once (lib/runtime/threads/links/codec.ts).
+// By default the controllers run in the manager's thread. They then share the cached objects.
 //
 // The logic is in lib/kubernetes/controllers/leader-elected-controllers.ts.
 
 import { cryptoPort } from '../lib/io/crypto/index.js'
-import type { CandidateProtocol, CpuOwnerProtocol } from '../lib/kubernetes/client/index.js'
+import type { CandidateProtocol, CpuOwnerProtocol, SharedInformersProtocol } from '../lib/kubernetes/client/index.js'
 import {
   type ControllerManagerConfig,
   LeaderElectedControllers,
@@ -22,14 +21,15 @@ import { controller } from './controller.js'
 import type { GracefullyStoppable, NestedSupervisor } from './supervisor.js'
 
 /**
- * These messages serve fault injection, other candidates and the sharing of cores. All other work reaches the
- * controller manager through the Kubernetes API.
+ * These messages serve the controllers, fault injection, other candidates and the sharing of cores. All other work
+ * reaches the controller manager through the Kubernetes API.
  */
 export interface ControllerManagerProtocol
   extends CandidateProtocol,
     CpuProtocol,
     CpuOwnerProtocol,
     NestedSupervisor,
+    SharedInformersProtocol,
     GracefullyStoppable {
   /** Returns the addresses of all enabled controllers, whether or not they are running. */
   controllers(): readonly string[]
@@ -53,8 +53,8 @@ export const controllerManagerOf = (
   init(ctx, args) {
     const { apiservers } = args
     const selection = selectControllers(args.controllers ?? ['*'])
-    const controllers = new LeaderElectedControllers(ctx, args, selection, (address, { name, options }, placement) =>
-      ctx.spawn(address, child, { name, apiservers, manager: ctx.self, options }, placement)
+    const controllers = new LeaderElectedControllers(ctx, args, selection, (address, own, placement) =>
+      ctx.spawn(address, child, { ...own, apiservers }, placement)
     )
     controllers.start()
     return controllers
@@ -65,6 +65,7 @@ export const controllerManagerOf = (
       if (cpu !== undefined) yield* cpu.spend(workMs)
     },
     controllers: (_ctx, controllers) => controllers.addresses(),
+    subscribe: (ctx, { informers }, resource) => informers.subscribe(resource, ctx.stream()),
     identity: (_ctx, controllers) => controllers.identity,
     need: (_ctx, controllers, { address }) => controllers.startIfLeading(address),
     // kube-controller-manager 1.34 has no signal handler, so it exits without releasing its Lease.
@@ -75,8 +76,7 @@ export const controllerManagerOf = (
     }
   },
   down: (_ctx, controllers, address, reason) => controllers.handleDeath(address, reason),
-  settled: (_ctx, controllers) => controllers.closeUnusedWatches(),
-  delays: (_ctx, controllers) => controllers.delayedStarts(),
+  sink: (_ctx, { informers }, sink, event) => informers.handleSinkEvent(sink, event),
   stopping: (_ctx, controllers, reason) => controllers.stop(reason)
 })
 

@@ -52,7 +52,13 @@ const listenTimeoutMs = 5_000
 /** A webhook may take 30 s, and its error is worth waiting for. */
 const apiTimeoutMs = 35_000
 /** The dashboard has to show a fault while it lasts, so it soon gives up a silent member of the store. */
-const storeTiming = { resendAfterMs: 1_000 }
+const storeTiming = {
+  requestTimeoutBaseMs: 0,
+  electionTimeoutMs: 500,
+  keepaliveMs: 1_000,
+  keepaliveTimeoutMs: 1_000,
+  connectTimeoutMs: 1_000
+}
 const address = '127.0.0.1'
 
 export const dashboard: Actor<DashboardProtocol, DashboardArgs, DashboardState, 'look'> = {

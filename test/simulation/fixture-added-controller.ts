@@ -10,7 +10,6 @@ const stamper = {
   serviceAccount: 'stamper',
   extraRules: [rule('list watch patch', 'core', 'configmaps')],
   startTriggers: [{ resource: resources.configMaps }],
-  alsoStarts: [],
   start(scope) {
     scope.reconcileEach({
       resource: resources.configMaps,

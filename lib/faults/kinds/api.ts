@@ -150,7 +150,13 @@ export const api: FaultKind<'api', ApiFaultOptions> = {
     for (const resourceName of fault.resource?.split(',') ?? [])
       checkResource(resourceName.replace(/^-/, ''), resourceName.startsWith('-') ? undefined : fault.namespace)
   },
-  rejection({ hit }, { parts }) {
+  rejection({ fault, hit }, { parts }) {
+    const needsInformer = fault.verb === 'watch' || ['watch', 'stale'].includes(effectOf(fault).is)
+    const controller = parts.find(
+      ({ address, manager }) => manager !== undefined && hit.parts.some(({ name }) => name === address)
+    )
+    if (needsInformer && controller !== undefined)
+      return `${controller.address} shares the watches of its manager: name ${controller.manager}, and choose the kind with --resource`
     const isApiClient = (name: string): boolean =>
       parts.some(({ address, role }) => address === name && !nonClientRoles.includes(role))
     const nonClient = hit.parts.find(({ kind, name }) => kind !== 'machine' && !isApiClient(name))

@@ -15,24 +15,24 @@ import {
   JsonMembers,
   withoutNulls
 } from '../object/index.js'
-import { ApiConnection, type ApiConnectionOptions, type ConnectionTiming, type OpenedWatch } from './api-connection.js'
-import type { ApiRequest, ApiResponse, MetadataOnlyMode } from './api-protocol.js'
+import { ApiConnection, type ApiConnectionOptions, type OpenedWatch } from './api-connection.js'
+import type { ApiRequest, ApiResponse } from './api-protocol.js'
+import type { Expectation, TrackedWrite } from './expectations.js'
 import { RateLimiter, type ThrottlingObserver } from './rate-limiter.js'
 import type { RequestFailures, Subject } from './request-failures.js'
 import { formatQuery, type ObjectName, type Query, type Resource, resourcePath, resources } from './resource.js'
 import { type ApiResult, failed, isStatus, ok, statusError } from './result.js'
 import { noRateLimit, type RateLimit } from './token-bucket.js'
-import type { WriteTracker } from './unobserved-write-tracker.js'
 
 /** The subset of the actor context that the client library needs. */
 export type ClientContext = Pick<
   Context<unknown, string>,
-  ClockMembers | 'random' | 'run' | 'tell' | 'log' | 'self' | HistoryMembers
+  ClockMembers | 'random' | 'run' | 'tell' | 'log' | 'self' | 'disconnect' | HistoryMembers
 >
 type ClockMembers = 'nowMs' | 'realMs' | 'clusterMs'
 type HistoryMembers = 'attribution' | 'keepsHistory' | 'record' | 'recordDecision' | 'onInspect'
 
-export interface ClientTiming extends RateLimit, ConnectionTiming {
+export interface ClientTiming extends RateLimit {
   /** The longest wait of an informer after a failure, before its jitter. */
   readonly informerBackOffMsMax: number
   /** How many writes a component starts at once. Upstream leaves that to the rate limit. */
@@ -46,7 +46,7 @@ const timingDefaults: ClientTiming = {
 }
 
 /** These options apply to all informers that use a client. */
-export interface SharedInformerOptions {
+export interface SharedInformerOptions extends Pick<ApiConnectionOptions, 'owner'> {
   /**
    * Makes the first list accept any state of the API server's cache, as client-go's does without streaming lists. That
    * state can be older than what an earlier incarnation saw.
@@ -64,8 +64,8 @@ export interface ApiClientOptions extends ApiConnectionOptions, SharedInformerOp
   readonly throttling?: ThrottlingObserver | undefined
   /** Learns the outcome of each request about an object. */
   readonly failures?: RequestFailures
-  /** Records the outcome of `create`, `update`, `patch` and `delete` calls that succeed or find the object missing. */
-  readonly writes?: WriteTracker
+  /** Learns the outcome of each `create`, `update`, `patch` and `delete` that succeeds or finds the object missing. */
+  readonly expectation?: Expectation
 }
 
 export interface CallOptions {
@@ -78,7 +78,7 @@ interface GetOptions extends CallOptions, Pick<WriteOptions, 'responseFields'> {
 
 interface RequestOptions extends GetOptions {
   readonly contentType?: string
-  readonly heads?: MetadataOnlyMode | undefined
+  readonly heads?: boolean | undefined
   readonly light?: boolean
   /** Skips parsing the body of a successful response, which would cost as much as serializing the request. */
   readonly discardsBody?: true
@@ -92,7 +92,7 @@ export interface ListOptions extends CallOptions {
   readonly resourceVersionMatch?: 'NotOlderThan' | undefined
   readonly limit?: number | undefined
   /** Requests only the metadata of the objects. */
-  readonly heads?: MetadataOnlyMode | undefined
+  readonly heads?: boolean | undefined
   /** Requests the compact encoding that informers use (see `ApiRequest`). */
   readonly light?: boolean
   readonly continue?: string | undefined
@@ -143,13 +143,17 @@ export class ApiClient {
   readonly connection: ApiConnection
   readonly timing: ClientTiming
   readonly rateLimiter: RateLimiter
-  #unnamedCount = 0
 
-  constructor(ctx: ClientContext, options: ApiClientOptions, connection = new ApiConnection(ctx, options)) {
+  constructor(
+    ctx: ClientContext,
+    options: ApiClientOptions,
+    connection = new ApiConnection(ctx, options),
+    rateLimiter?: RateLimiter
+  ) {
     this.#ctx = ctx
     this.#options = options
     this.timing = { ...timingDefaults, ...options.timing }
-    this.rateLimiter = new RateLimiter(ctx, this.timing, options.throttling)
+    this.rateLimiter = rateLimiter ?? new RateLimiter(ctx, this.timing, options.throttling)
     this.connection = connection
   }
 
@@ -157,6 +161,11 @@ export class ApiClient {
   withOwnRateLimit(limit: RateLimit = this.timing): ApiClient {
     const timing = { ...this.timing, qps: limit.qps, burst: limit.burst }
     return new ApiClient(this.#ctx, { ...this.#options, timing }, this.connection)
+  }
+
+  /** Returns a client that reports its writes to `expectation`. Both use the same connection and rate limit. */
+  expecting(expectation: Expectation): ApiClient {
+    return new ApiClient(this.#ctx, { ...this.#options, expectation }, this.connection, this.rateLimiter)
   }
 
   get failures(): RequestFailures | undefined {
@@ -186,7 +195,7 @@ export class ApiClient {
     const target = options.subresource === undefined ? { namespace } : { namespace, name }
     const path = resourcePath(resource, target, options.subresource) + this.#writeQuery(options)
     const call = this.call<T>('POST', path, withTypeMeta(resource, object), options, [resource, object.metadata])
-    return this.#recordCreation(resource, options, call)
+    return expecting(this.#options.expectation, resource, object.metadata, 'created', call)
   }
 
   /** Creates an object without parsing the created object in the response. */
@@ -203,7 +212,7 @@ export class ApiClient {
     const path = resourcePath(resource, object.metadata, options.subresource) + this.#writeQuery(options)
     const body = options.subresource === 'scale' ? object : withTypeMeta(resource, object)
     const call = this.call<T>('PUT', path, body, options, [resource, object.metadata])
-    return this.#recordWrite(resource, object.metadata, options, call)
+    return expecting(this.#options.expectation, resource, object.metadata, 'stored', call)
   }
 
   updateStatus<T extends ApiObject>(
@@ -224,28 +233,22 @@ export class ApiClient {
     const force = type === 'apply' ? options.force : undefined
     const query = Object.assign(this.#query(options), { force, fieldValidation: options.fieldValidation })
     const path = resourcePath(resource, target, options.subresource) + formatQuery(query)
-    return this.#recordWrite(
-      resource,
-      target,
-      options,
-      this.call('PATCH', path, patch, { contentType: patchTypes[type], ...options }, [resource, target])
-    )
+    const call = this.call<T>('PATCH', path, patch, { contentType: patchTypes[type], ...options }, [resource, target])
+    return expecting(this.#options.expectation, resource, target, 'stored', call)
   }
 
   /**
    * Returns the object if the server responds with it, for example because finalizers or a grace period delay its
    * removal. Returns undefined if the server responds with a Status.
    */
-  *delete(
+  delete(
     resource: Resource,
     target: ObjectName,
     deletion: DeleteOptions = {},
     options: CallOptions = {}
   ): Flow<ApiResult<ApiObject | undefined>> {
-    const result = yield* this.#delete(resourcePath(resource, target), deletion, options, [resource, target])
-    if (result.ok && (deletion.dryRun ?? []).length === 0) this.#recordRemoval(resource, target, 'deleted')
-    else if (isMissing(result, resource, target)) this.#recordRemoval(resource, target, 'missing')
-    return result
+    const call = this.#delete(resourcePath(resource, target), deletion, options, [resource, target])
+    return expecting(this.#options.expectation, resource, target, 'deleted', call)
   }
 
   /**
@@ -324,48 +327,8 @@ export class ApiClient {
 
   /** An object whose name is yet to be generated gets a number instead, so that it counts among those that wait. */
   #objectOf([resource, { namespace = '', name }]: Subject): ApiObject {
-    const metadata = { namespace, name: name ?? `#${++this.#unnamedCount}` }
+    const metadata = { namespace, name: name ?? `#${++this.rateLimiter.unnamedCount}` }
     return { apiVersion: apiVersionOf(resource), kind: resource.kind, metadata }
-  }
-
-  *#recordCreation<T extends ApiObject>(
-    resource: Resource,
-    options: WriteOptions,
-    call: Flow<ApiResult<T>>
-  ): Flow<ApiResult<T>> {
-    const { writes } = this.#options
-    const cachedRevision = writes?.cachedRevisionOf(resource) ?? 0
-    const result = yield* call
-    if (options.dryRun !== true && result.ok && result.value?.kind === resource.kind)
-      writes?.record(resource, { outcome: 'created', object: result.value, cachedRevision })
-    return result
-  }
-
-  *#recordWrite<T extends ApiObject>(
-    resource: Resource,
-    target: ObjectName,
-    options: WriteOptions,
-    call: Flow<ApiResult<T>>
-  ): Flow<ApiResult<T>> {
-    const result = yield* call
-    if (options.dryRun === true) return result
-    if (result.ok && result.value?.kind === resource.kind)
-      this.#options.writes?.record(resource, { outcome: 'stored', object: result.value })
-    else if (isMissing(result, resource, target)) this.#recordRemoval(resource, target, 'missing')
-    return result
-  }
-
-  /** A removal is recorded only if the UID is known, because another object may already have the same name. */
-  #recordRemoval(
-    resource: Resource,
-    { namespace = '', name = '', uid }: ObjectName,
-    outcome: 'deleted' | 'missing'
-  ): void {
-    if (uid !== undefined)
-      this.#options.writes?.record(resource, {
-        outcome,
-        metadata: { ...(namespace === '' ? {} : { namespace }), name, uid }
-      })
   }
 
   *#delete(
@@ -399,6 +362,29 @@ const withTypeMeta = (resource: Resource, object: object): object => ({
   apiVersion: apiVersionOf(resource),
   kind: resource.kind
 })
+
+/** Runs a write, and tells its expectation the outcome. */
+function* expecting<T extends ApiObject | undefined>(
+  expectation: Expectation | undefined,
+  resource: Resource,
+  target: ObjectName,
+  outcome: Exclude<TrackedWrite['outcome'], 'missing'>,
+  call: Flow<ApiResult<T>>
+): Flow<ApiResult<T>> {
+  const record = expectation?.(resource)
+  const result = yield* call
+  if (record === undefined) return result
+  const { namespace = '', name = '', uid } = target
+  // A removal is recorded only if the UID is known, because another object may already have the same name.
+  const recordRemoval = (removal: 'deleted' | 'missing'): void => {
+    if (uid !== undefined) record({ outcome: removal, metadata: { namespace, name, uid } })
+  }
+  if (isMissing(result, resource, target)) recordRemoval('missing')
+  else if (result.ok && outcome === 'deleted') recordRemoval(outcome)
+  else if (result.ok && outcome !== 'deleted' && result.value?.kind === resource.kind)
+    record({ outcome, object: result.value })
+  return result
+}
 
 /**
  * Returns whether the result is a NotFound for this very object. Admission can also return NotFound, for example for a

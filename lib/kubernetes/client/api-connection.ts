@@ -4,6 +4,9 @@
 // a load balancer on the client's machine. That sends a new connection to the first server that works, and leaves an
 // established one alone. If no server works, it accepts the connection and closes it.
 //
+// Several actors can share a connection. Each sends its own requests, but only the owner chooses the server and checks
+// its health. The others `follow` its status.
+//
 // As in client-go, a read is repeated up to ten times, a second apart, if its connection was closed or lost. A write is
 // resent only if it definitely had no effect. Retry-After is honoured on 429 and 5xx responses.
 
@@ -16,6 +19,7 @@ import {
   type FlowHandle,
   type Keepalive,
   type Outcome,
+  type Ref,
   type Source,
   sleep,
   sleepBeforeRetry
@@ -25,13 +29,9 @@ import type { ApiProtocol, ApiRef, ApiRequest, ApiResponse } from './api-protoco
 import { BackOff } from './back-off.js'
 import { causesOfFailure } from './failed-requests.js'
 import { type ApiError, type ApiResult, failed, isStatus, ok, statusError, transportError } from './result.js'
+import type { SharedInformersProtocol } from './subscription.js'
 
-type ConnectionContext = Pick<Context<unknown>, 'nowMs' | 'random' | 'run' | 'keepsHistory'>
-
-export interface ConnectionTiming {
-  /** Makes the client leave an API server that has lost the store. client-go keeps its connection. */
-  readonly leavesUnreadyServer?: boolean
-}
+type ConnectionContext = Pick<Context<unknown>, 'nowMs' | 'random' | 'run' | 'keepsHistory' | 'disconnect'>
 
 export interface ApiConnectionOptions {
   readonly apiservers: readonly ApiRef[] // The list must not be empty. The first server is preferred.
@@ -43,7 +43,18 @@ export interface ApiConnectionOptions {
   readonly attemptTimeoutMs?: number
   /** Waits until the cores of the client's machine have done this much work. */
   readonly spend?: ((workMs: number) => Flow<unknown>) | undefined
-  readonly timing?: Partial<ConnectionTiming> | undefined
+  /** The actor whose connection and informers this client shares. */
+  readonly owner?: Ref<SharedInformersProtocol> | undefined
+  /** This is for an owner, which passes each status on to the actors that share its connection. */
+  readonly onStatus?: (status: ConnectionStatus) => void
+}
+
+export interface ConnectionStatus {
+  /** The position of the current server in `apiservers`. */
+  readonly index: number
+  readonly isBalancerDown: boolean
+  /** The connection to that server has just been given up. */
+  readonly isLost?: boolean
 }
 
 export interface OpenedWatch {
@@ -53,6 +64,7 @@ export interface OpenedWatch {
 
 /** These are client-go's HTTP/2 health check and its timeout of a TLS handshake. */
 const clientGoKeepalive: Keepalive = { keepaliveMs: 30_000, keepaliveTimeoutMs: 15_000, connectTimeoutMs: 10_000 }
+const unchecked: Keepalive = { keepaliveMs: Infinity, keepaliveTimeoutMs: Infinity, connectTimeoutMs: Infinity }
 const toolPingMs = 5_000
 /** A tool gains nothing by giving up the only server. */
 const toolPatienceMs = 3_600_000
@@ -77,7 +89,8 @@ const noServer: Failure = { code: 'unreachable', definite: true, detail: 'no API
 /** Such an API server fails its readiness check. */
 const isUnready = ({ message }: ApiError): boolean => message === errors.storageInitializingMessage
 
-function keepaliveOf({ failsOver, apiservers }: ApiConnectionOptions): Keepalive {
+function keepaliveOf({ failsOver, apiservers, owner }: ApiConnectionOptions): Keepalive {
+  if (owner !== undefined) return unchecked
   if (failsOver !== true) return clientGoKeepalive
   const waitMs = apiservers.length > 1 ? toolPingMs : toolPatienceMs
   return { keepaliveMs: waitMs, keepaliveTimeoutMs: waitMs, connectTimeoutMs: waitMs }
@@ -93,6 +106,7 @@ export class ApiConnection {
   #startupEndMs: number
   /** The load balancer's checks of each server. They run from the loss of a connection until one succeeds. */
   #checks: FlowHandle[] = []
+  #ownerStatus: ConnectionStatus | undefined
 
   constructor(ctx: ConnectionContext, options: ApiConnectionOptions) {
     this.#ctx = ctx
@@ -113,6 +127,10 @@ export class ApiConnection {
     return this.#connections.length > 1
   }
 
+  get status(): ConnectionStatus {
+    return { index: this.#index, isBalancerDown: this.#isBalancerDown }
+  }
+
   get #current(): Connection<ApiProtocol> {
     return this.#connections[this.#index] as Connection<ApiProtocol>
   }
@@ -122,6 +140,15 @@ export class ApiConnection {
     if (this.apiserver !== apiserver) return
     this.#index = (this.#index + 1) % this.#connections.length
     this.#isInUse = false
+    this.#options.onStatus?.(this.status)
+  }
+
+  follow(status: ConnectionStatus): void {
+    this.#ownerStatus = status
+    this.#index = status.index
+    this.#isInUse = true
+    this.#startupEndMs = Number.NEGATIVE_INFINITY
+    if (status.isLost === true) this.#current.giveUp()
   }
 
   /** Sends a request, and repeats it if that is due. Without `timeoutMs`, it waits while the server works on it. */
@@ -179,7 +206,7 @@ export class ApiConnection {
   }
 
   get #isBalancerDown(): boolean {
-    return this.#checks.length > 0
+    return this.#ownerStatus?.isBalancerDown ?? this.#checks.length > 0
   }
 
   /** Returns how long client-go waits before it repeats a request, or undefined if it does not. */
@@ -199,18 +226,21 @@ export class ApiConnection {
     if (!result.ok && (isTransportError(result.error) || isUnready(result.error))) return
     this.#isInUse = true
     this.#startupEndMs = Number.NEGATIVE_INFINITY
+    // A refusal may have sent this request elsewhere before the owner noticed it, or without that.
+    this.#index = this.#ownerStatus?.index ?? this.#index
   }
 
   #mustLeave(error: ApiError): boolean {
-    const { failsOver = false, timing } = this.#options
-    if (isUnready(error)) return failsOver || !this.#isInUse || timing?.leavesUnreadyServer === true
+    const { failsOver = false } = this.#options
+    if (isUnready(error)) return failsOver || !this.#isInUse
     return failsOver ? isTransportError(error) : error.reason === 'unreachable' || error.reason === 'down'
   }
 
   #handleGivenUp(apiserver: ApiRef): void {
-    if (apiserver !== this.apiserver || !this.hasBalancer || this.#isBalancerDown) return
-    if (this.#options.failsOver === true) return this.leave(apiserver)
-    this.#checks = this.#connections.map((_, index) => this.#ctx.run(this.#checkServer(index)))
+    if (apiserver !== this.apiserver || this.#isBalancerDown) return
+    if (this.#options.failsOver === true && this.hasBalancer) return this.leave(apiserver)
+    if (this.hasBalancer) this.#checks = this.#connections.map((_, index) => this.#ctx.run(this.#checkServer(index)))
+    this.#options.onStatus?.({ ...this.status, isLost: true })
   }
 
   *#checkServer(index: number): Flow<void> {
@@ -223,6 +253,7 @@ export class ApiConnection {
     this.#index = index
     this.#isInUse = false
     for (const check of this.#checks.splice(0)) check.cancel()
+    this.#options.onStatus?.(this.status)
   }
 
   #withCauses(

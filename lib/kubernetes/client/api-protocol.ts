@@ -13,14 +13,6 @@ export interface ApiProtocol {
 }
 export type ApiRef = Ref<ApiProtocol>
 
-/**
- * If this is true, a list or watch may return only each object's `kind`, `apiVersion` and `metadata`.
- *
- * The value 'tied' also limits a list to objects that have owner references or finalizers, or are being deleted. A
- * watch then reports only changes to these fields, including their removal, and all deletions.
- */
-export type MetadataOnlyMode = boolean | 'tied'
-
 export interface ApiRequest {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
   readonly path: string // The path with its query, such as `/api/v1/namespaces/default/pods?watch=1&resourceVersion=7`.
@@ -28,7 +20,8 @@ export interface ApiRequest {
   readonly body?: Uint8Array
   /** The `Accept` header of the client that the sender stands for. It sets the price, but the reply is still JSON. */
   readonly accept?: string | undefined
-  readonly heads?: MetadataOnlyMode
+  /** Lets a list or watch return only each object's `kind`, `apiVersion` and `metadata`. */
+  readonly heads?: boolean
   /**
    * Requests a compact encoding, for a list or watch whose client caches every object that it receives, as informers
    * do. Objects may lack `managedFields`, and with `heads` they may lack everything but their metadata. If an event has

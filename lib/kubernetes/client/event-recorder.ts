@@ -7,7 +7,8 @@
 // - A repeated event increments the `count` of the first one with a patch.
 // - From the tenth similar event on (same object, type and reason, but different messages) with no gap of over ten
 //   minutes, new messages update one Event, with the prefix "(combined from similar events)".
-// - For each object and event type, a source may send a burst of 25 events, and then one every five minutes.
+// - For each object and event type, a source may send a burst of 25 events, and then one every five minutes. A
+//   repetition that this limit drops is still counted.
 //
 // As in client-go, a write that gets no response is repeated for about two minutes, so events survive a short outage.
 // Events that exceed a limit are dropped and counted.
@@ -18,6 +19,7 @@ import { type ApiObject, formatTime, type ObjectReference } from '../object/inde
 import type { ApiClient, ClientContext } from './api-client.js'
 import { EventNamer, referenceOf, sendEvent } from './events.js'
 import { resources } from './resource.js'
+import { type ApiResult, isNotFound } from './result.js'
 
 export interface EventRecorderOptions {
   readonly component: string // The name of the event source, such as `deployment-controller`.
@@ -38,18 +40,11 @@ interface QueuedEvent {
   readonly attribution: Attribution
 }
 
-interface RecordedEvent {
-  readonly name: string
-  readonly namespace: string
-  readonly firstTimestamp: string
-  count: number
-}
-
 export class EventRecorder {
   readonly #ctx: ClientContext
   readonly #client: ApiClient
   readonly #options: EventRecorderOptions
-  readonly #recorded = new Map<string, RecordedEvent>()
+  readonly #recorded = new Map<string, Event>() // The last repetition of each event.
   readonly #similar = new Map<string, { readonly messages: Set<string>; lastMs: number }>()
   readonly #buckets = new Map<string, { tokens: number; lastMs: number }>()
   readonly #queue: QueuedEvent[] = []
@@ -69,12 +64,8 @@ export class EventRecorder {
     const atMs = this.#ctx.clusterMs
     const regarding = referenceOf(object)
     const objectKey = `${regarding.kind}/${regarding.namespace ?? ''}/${regarding.name}/${regarding.uid ?? ''}`
-    if (!this.#takeToken(`${objectKey}/${type}`) || this.#queue.length >= queuedEventsMax) {
-      this.dropped++
-      return
-    }
     const now = formatTime(atMs)
-    this.#enqueue({
+    const event = this.#countRepetition({
       apiVersion: 'v1',
       kind: 'Event',
       metadata: { namespace: regarding.namespace ?? 'default', name: this.#namer.nameOf(regarding, atMs) },
@@ -88,6 +79,19 @@ export class EventRecorder {
       lastTimestamp: now,
       count: 1
     })
+    if (this.#takeToken(`${objectKey}/${type}`) && this.#queue.length < queuedEventsMax) this.#enqueue(event)
+    else this.dropped++
+  }
+
+  /** Returns the event with the name, the first time and the count of all its repetitions. */
+  #countRepetition(event: Event): Event {
+    const { kind, namespace, name, uid, fieldPath } = event.involvedObject
+    const details = event.message?.startsWith(combinedPrefix) ? [] : [fieldPath, event.message]
+    const key = [kind, namespace, name, uid, event.type, event.reason, ...details].join('\u0000')
+    const { metadata, firstTimestamp = '', count = 0 } = this.#recorded.get(key) ?? { ...event, count: 0 }
+    const counted = { ...event, metadata, firstTimestamp, count: count + 1 }
+    setWithEviction(this.#recorded, key, counted)
+    return counted
   }
 
   #enqueue(event: Event): void {
@@ -107,34 +111,15 @@ export class EventRecorder {
     }
   }
 
+  /** A repetition is created too if its first event has expired or was never stored. */
   *#writeEvent(event: Event): Flow<void> {
-    const { kind, namespace, name, uid, fieldPath } = event.involvedObject
-    const details = event.message?.startsWith(combinedPrefix) ? [] : [fieldPath, event.message]
-    const key = [kind, namespace, name, uid, event.type, event.reason, ...details].join('\u0000')
-    const recorded = this.#recorded.get(key)
-    if (recorded === undefined || !(yield* this.#incrementCount(recorded, event))) yield* this.#createEvent(key, event)
-  }
-
-  /** Returns false if the original event no longer exists, for example because it expired. */
-  *#incrementCount(recorded: RecordedEvent, event: Event): Flow<boolean> {
-    recorded.count++
-    const patch = { count: recorded.count, lastTimestamp: event.lastTimestamp, message: event.message }
-    const result = yield* sendEvent(this.#ctx, () =>
-      this.#client.patch(resources.events, recorded, patch, { type: 'strategic' })
-    )
-    if (!result.ok && result.error.reason === 'NotFound') return false
+    const { count, lastTimestamp, message } = event
+    const patch = () =>
+      this.#client.patch(resources.events, event.metadata, { count, lastTimestamp, message }, { type: 'strategic' })
+    let result: ApiResult<unknown> | undefined = count === 1 ? undefined : yield* sendEvent(this.#ctx, patch)
+    if (result === undefined || isNotFound(result))
+      result = yield* sendEvent(this.#ctx, () => this.#client.post(resources.events, event))
     if (!result.ok) this.dropped++
-    return true
-  }
-
-  *#createEvent(key: string, event: Event): Flow<void> {
-    const { name, namespace } = event.metadata as { name: string; namespace: string }
-    const result = yield* sendEvent(this.#ctx, () =>
-      this.#client.post(resources.events, { ...event, metadata: { namespace, name } })
-    )
-    if (result.ok)
-      setWithEviction(this.#recorded, key, { name, namespace, firstTimestamp: event.firstTimestamp ?? '', count: 1 })
-    else this.dropped++
   }
 
   #aggregateMessage(key: string, message: string): string {

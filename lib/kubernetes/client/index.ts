@@ -3,14 +3,16 @@
 
 export { deletionOf, lastChangeOf, lastChangeOfNamed, writeIdOf, writeOf } from '../aspects/index.js'
 export { ApiClient, type ClientContext, type ClientTiming } from './api-client.js'
+export type { ConnectionStatus } from './api-connection.js'
 export type { ApiProtocol, ApiRef, ApiRequest, ApiResponse, CpuOwnerProtocol } from './api-protocol.js'
 export { BackOff } from './back-off.js'
 export { EventRecorder } from './event-recorder.js'
 export { EventSeriesRecorder } from './event-series-recorder.js'
 export { referenceOf } from './events.js'
+export { cachingIn, Expectations } from './expectations.js'
 export { describeFailure, withoutRejectedName } from './failed-requests.js'
 export { type Hold, Holds, nameInSentence } from './holds.js'
-export { Informer, type InformerOptions } from './informer.js'
+export { Informer, type InformerOptions, type KindInformerOptions } from './informer.js'
 export { indexers, type Lister } from './informer-cache.js'
 export {
   type ContainerDiskUsage,
@@ -50,7 +52,8 @@ export {
   ok,
   statusError
 } from './result.js'
+export { SharedInformers } from './shared-informers.js'
+export type { SharedInformersProtocol } from './subscription.js'
 export { noRateLimit, type RateLimit, TokenBucket } from './token-bucket.js'
-export { WriteTracker } from './unobserved-write-tracker.js'
 export { decodeWatchEvents, type WatchEvent } from './watch-decoder.js'
 export { type QueueObserver, type QueueOptions, retryLimitDefault, WorkQueue } from './work-queue.js'

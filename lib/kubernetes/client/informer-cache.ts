@@ -11,7 +11,7 @@ export interface Lister<T extends ApiObject> {
   readonly size: number
   /** The key is `namespace/name`, or just the name for a cluster-scoped object. */
   get(key: string): T | undefined
-  values(): IterableIterator<T>
+  values(): IteratorObject<T>
   keys(): IterableIterator<string>
   /** Returns the objects that are indexed under `value`, in insertion order. */
   byIndex(index: string, value: string): T[]
@@ -48,7 +48,7 @@ export class ObjectStore<T extends ApiObject> implements Lister<T> {
     return this.#objects.get(key)
   }
 
-  values(): IterableIterator<T> {
+  values(): IteratorObject<T> {
     return this.#objects.values()
   }
 
@@ -101,4 +101,15 @@ export function deepFreeze<V>(value: V): V {
 function removeFrom(objects: Map<string, Map<string, unknown>>, value: string, key: string): void {
   const bucket = objects.get(value)
   if (bucket?.delete(key) === true && bucket.size === 0) objects.delete(value)
+}
+
+/**
+ * Compares resource versions as decimal numbers, as upstream does since 1.34. If either is missing, the object counts
+ * as newer.
+ */
+export function isNewer(object: ApiObject, old: ApiObject): boolean {
+  const revision = object.metadata.resourceVersion
+  const oldRevision = old.metadata.resourceVersion
+  if (revision === undefined || oldRevision === undefined) return true
+  return Number(revision) > Number(oldRevision)
 }

@@ -16,6 +16,8 @@ export interface ThrottlingObserver {
 const publishedWaitMsMin = 200
 
 export class RateLimiter {
+  /** How many objects without a name have waited. */
+  unnamedCount = 0
   readonly #ctx: ClientContext
   readonly #bucket: TokenBucket
   readonly #observer: ThrottlingObserver | undefined

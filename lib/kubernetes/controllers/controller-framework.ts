@@ -4,9 +4,8 @@
 // Controllers are level-triggered, so `reconcile` receives only a key. It is called only after all required informers
 // have synced, and never concurrently for one key. It is retried with backoff until it returns 'done'.
 //
-// A key is reconciled again only after those informers have observed everything that the controller had written by the
-// end of the previous call, so controllers need not track their own writes. In a loop with one worker, this also holds
-// from one key to the next.
+// The informers may not show a controller's own writes yet. As upstream, most controllers go on regardless, and rely on
+// conflicts. One that would repeat a write uses `expectations` or `cachingClient`.
 //
 // Each write carries the changes that queued its key. A decision that rests on one of them says so with `because`, and
 // a controller that waits says why in `holds`. Its client adds the requests that fail.
@@ -15,7 +14,6 @@
 
 import {
   type Attribution,
-  ask,
   because,
   type Clock,
   type Context,
@@ -31,18 +29,19 @@ import {
   type ApiRef,
   type ApiResult,
   type ClientContext,
+  cachingIn,
   EventRecorder,
+  Expectations,
   Holds,
   Informer,
-  type InformerOptions,
+  type KindInformerOptions,
   type Lister,
   noRateLimit,
   type QueueOptions,
   type RateLimit,
   RequestFailures,
   type Resource,
-  WorkQueue,
-  WriteTracker
+  WorkQueue
 } from '../client/index.js'
 import { type Feature, type Gates, gatesOf } from '../feature-gates/index.js'
 import { type ApiObject, objectKey } from '../object/index.js'
@@ -60,7 +59,7 @@ export interface ControllerMetadata {
   readonly serviceAccount?: string
   /** The controller has the identity of the controller manager instead of a service account. */
   readonly actsAsManager?: true
-  /** What it needs beyond upstream's role, such as its own watches: upstream's controllers share the manager's. */
+  /** What it needs beyond upstream's role. Its informers are the manager's, and need no rule. */
   readonly extraRules?: readonly GatedRule[]
   /** `--controllers` selects it only by its name, and not with `*`. Only then does the cluster have its role. */
   readonly isDisabledByDefault?: true
@@ -71,20 +70,8 @@ export interface ControllerMetadata {
 export interface ControllerDefinition extends ControllerMetadata {
   /** The controller runs only if this feature gate is enabled. */
   readonly gate?: Feature
-  /** The controller is started when an object that matches one of these triggers appears. */
-  readonly startTriggers: readonly StartTrigger[]
-  /** The names of other controllers that this one will need. They are started at the same time. */
-  readonly alsoStarts: readonly string[]
-  /**
-   * Delays the start after the first triggering object, on the monotonic clock, so that a controller that only cleans
-   * up does not compete with a rollout. An object that is deleted or terminating starts the controller immediately.
-   */
-  readonly startDelayMs?: number
-  /**
-   * Called with all watched objects during the start delay. If it returns true, the controller has urgent work and
-   * starts immediately.
-   */
-  readonly isUrgent?: (objects: Iterable<ApiObject>) => boolean
+  /** The controller starts when an object matches one of these. Without triggers, it starts with the leader. */
+  readonly startTriggers?: readonly StartTrigger[]
   /**
    * Always starts the controller when one controller manager takes over from another. A change made while no manager
    * ran may have left nothing for `startTriggers` to match, such as a rule that was aggregated from a deleted
@@ -102,23 +89,11 @@ export interface ControllerDefinition extends ControllerMetadata {
 }
 
 export interface StartTrigger {
-  /**
-   * The value `discovered` covers all deletable kinds that the API serves, but only objects that have an owner
-   * reference or a finalizer, or are being deleted.
-   */
-  readonly resource: Resource | 'discovered'
+  readonly resource: Resource
   /** The kind is served only if this feature gate is enabled. */
   readonly gate?: Feature
-  /**
-   * Decides from an object's metadata whether the controller is needed. By default any object is enough. The flags give
-   * the type of the watch event.
-   */
-  readonly filter?: (object: ApiObject, deleted: boolean, updated: boolean) => boolean
-  /**
-   * Only objects that exist when the controller manager becomes leader count. Later ones are accompanied by an object
-   * that matches another trigger.
-   */
-  readonly initialListOnly?: true
+  /** Decides whether a new or changed object needs the controller. By default, any object does. */
+  filter?(object: ApiObject): boolean
 }
 
 /**
@@ -142,10 +117,12 @@ export interface LoopOptions extends QueueOptions {
   readonly objectOf?: (key: string) => ApiObject | undefined
   /** The default is the scope's client. */
   readonly client?: ApiClient
+  /** No key is taken while this returns false. */
+  readonly isReady?: () => boolean
   readonly reconcile: (key: string) => Flow<ReconcileResult>
 }
 
-export interface ObjectReconcilerOptions<T extends ApiObject> extends InformerOptions<T> {
+export interface ObjectReconcilerOptions<T extends ApiObject> extends KindInformerOptions<T> {
   readonly workers?: number
   readonly backOffBaseMs?: number
   /** Returns whether the object needs to be reconciled. By default, every object does. */
@@ -165,12 +142,9 @@ interface Loop extends LoopOptions {
   readonly workers: number
   readonly queue: WorkQueue
   activeWorkers: number
-  /**
-   * Keys that have been reconciled, oldest first. Each is marked done in the queue only when the informers have
-   * observed the writes up to its sequence number.
-   */
-  readonly awaitingWrites: { readonly key: string; readonly writeSequence: number }[]
 }
+
+const takeKey = ({ queue, isReady }: Loop): string | undefined => (isReady?.() === false ? undefined : queue.take())
 
 const workersDefault = 5
 /** Several of upstream's controllers drop a key after this many retries. */
@@ -178,23 +152,20 @@ export const usualRetriesMax = 15
 
 type ControllerContext = ClientContext & Pick<Context<JoinProtocol>, 'port' | 'show'>
 
-/** A controller goes on after this time if its manager does not reply. */
-const spendTimeoutMs = 60_000
-
 export class ControllerScope {
   readonly ctx: ControllerContext
   readonly client: ApiClient
+  /** This client also puts what it writes into the informers' caches. */
+  readonly cachingClient: ApiClient
   /** Discovery has no limit, because upstream needs only two requests for it. */
   readonly discoveryClient: ApiClient
   readonly options: ControllerOptions
   readonly gates: Gates
   readonly holds: Holds
   readonly #requiredInformers: Informer<ApiObject>[] = []
-  /** Upstream's controllers share their informers, whose requests count toward no controller's limit. */
-  readonly #informerClient: ApiClient
   readonly #throttledWork: ThrottledWork
   readonly #failures: RequestFailures
-  readonly #writes: WriteTracker
+  readonly #expectations: Expectations[] = []
   readonly #problems = new ProblemTracker()
   #publishedProblem = { text: '', dueMs: Number.POSITIVE_INFINITY }
   readonly #loops: Loop[] = []
@@ -217,20 +188,16 @@ export class ControllerScope {
     this.#failures = new RequestFailures(this.holds)
     this.#throttledWork = new ThrottledWork(ctx, holder)
     this.joins = new ParallelFlows(ctx, reply)
-    this.#writes = new WriteTracker(ctx)
-    const { cpuOwner } = options
-    // The controller manager turns WatchListClient on in every release, so its first lists are of the latest state.
     this.client = new ApiClient(ctx, {
       apiservers,
       fieldManager,
-      writes: this.#writes,
+      owner: options.manager,
       timing: { ...options.client, qps: options.kubeApiQps, burst: options.kubeApiBurst },
       throttling: this.#throttledWork,
-      failures: this.#failures,
-      spend: cpuOwner && (workMs => ask(cpuOwner, spendTimeoutMs, 'spend', { workMs }))
+      failures: this.#failures
     })
-    this.#informerClient = this.client.withOwnRateLimit(noRateLimit)
-    this.discoveryClient = this.#informerClient
+    this.cachingClient = this.client.expecting(cachingIn(this.#requiredInformers))
+    this.discoveryClient = this.client.withOwnRateLimit(noRateLimit)
     this.kinds = new RestMapper(this.discoveryClient)
   }
 
@@ -243,10 +210,9 @@ export class ControllerScope {
    * Starts an informer that must sync before any loop runs. Use it for a built-in kind without which the controller
    * would make harmful decisions.
    */
-  informer<T extends ApiObject>(options: InformerOptions<T>): Informer<T> {
+  informer<T extends ApiObject>(options: KindInformerOptions<T>): Informer<T> {
     const informer = this.optionalInformer(options)
     this.#requiredInformers.push(informer as unknown as Informer<ApiObject>)
-    this.#writes.trackInformer(informer as unknown as Informer<ApiObject>)
     return informer
   }
 
@@ -254,8 +220,8 @@ export class ControllerScope {
    * Starts an informer that the loops do not wait for. Use it for a kind that only part of the work needs, or that may
    * be removed or never be readable.
    */
-  optionalInformer<T extends ApiObject>(options: InformerOptions<T>): Informer<T> {
-    const informer = new Informer<T>(this.ctx, this.#informerClient, options)
+  optionalInformer<T extends ApiObject>(options: KindInformerOptions<T>): Informer<T> {
+    const informer = new Informer<T>(this.ctx, this.discoveryClient, options)
     this.#problems.watch(informer as unknown as Informer<ApiObject>, this.ctx.nowMs)
     informer.start()
     return informer
@@ -267,11 +233,18 @@ export class ControllerScope {
     this.#problems.unwatch(informer)
   }
 
+  /** Returns a new tracker for the writes to the kinds of the required informers. */
+  expectations(): Expectations {
+    const expectations = new Expectations(this.ctx, this.#requiredInformers)
+    this.#expectations.push(expectations)
+    return expectations
+  }
+
   loop(options: LoopOptions): WorkQueue {
     const queue = new WorkQueue(this.ctx, { retryLimit: this.options.retryLimit, ...options })
     if (options.objectOf !== undefined)
       this.#throttledWork.observe(queue, options.client ?? this.client, options.objectOf)
-    this.#loops.push({ workers: workersDefault, ...options, queue, activeWorkers: 0, awaitingWrites: [] })
+    this.#loops.push({ workers: workersDefault, ...options, queue, activeWorkers: 0 })
     return queue
   }
 
@@ -323,12 +296,12 @@ export class ControllerScope {
   settled(): void {
     // Keys that are due are queued even if no worker is free, so that `dueMs` is never in the past.
     for (const { queue } of this.#loops) queue.wake()
-    this.#writes.pruneObserved()
+    for (const expectations of this.#expectations) expectations.settle()
     this.#publishProblems()
     if (!this.synced) return
     for (const loop of this.#loops) {
       for (; loop.activeWorkers < loop.workers;) {
-        const key = this.#take(loop)
+        const key = takeKey(loop)
         if (key === undefined) break
         loop.activeWorkers++
         this.ctx.run(this.#work(loop, key))
@@ -338,7 +311,8 @@ export class ControllerScope {
 
   dueMs(clock: Clock): number {
     const queuesMs = Math.min(Number.POSITIVE_INFINITY, ...this.#loops.map(({ queue }) => queue.dueMs(clock)))
-    return clock === 'monotonic' ? Math.min(queuesMs, this.#publishedProblem.dueMs, this.#writes.dueMs) : queuesMs
+    if (clock === 'cluster') return queuesMs
+    return Math.min(queuesMs, this.#publishedProblem.dueMs, ...this.#expectations.map(({ dueMs }) => dueMs))
   }
 
   delays(): Delay[] {
@@ -381,14 +355,8 @@ export class ControllerScope {
     this.#publishedProblem = current
   }
 
-  #take({ queue, awaitingWrites, workers }: Loop): string | undefined {
-    const first = awaitingWrites.findIndex(({ writeSequence }) => !this.#writes.isObserved(writeSequence))
-    for (const { key } of awaitingWrites.splice(0, first < 0 ? awaitingWrites.length : first)) queue.done(key)
-    return workers === 1 && awaitingWrites.length > 0 ? undefined : queue.take()
-  }
-
   *#work(loop: Loop, first: string): Flow<void> {
-    for (let key: string | undefined = first; key !== undefined; key = this.#take(loop)) {
+    for (let key: string | undefined = first; key !== undefined; key = takeKey(loop)) {
       const failuresBefore = this.#failures.sequence
       let outcome: ReconcileResult
       try {
@@ -399,7 +367,7 @@ export class ControllerScope {
         this.ctx.log('reconcile failed', { key, detail })
         outcome = 'retry'
       }
-      loop.awaitingWrites.push({ key, writeSequence: this.#writes.lastSequence })
+      loop.queue.done(key)
       this.#problems.record(key, typeof outcome === 'string' ? undefined : outcome.blockedBy, this.ctx.nowMs)
       this.#throttledWork.release(loop.queue, key)
       const reconciled = outcome === 'done' && !this.#failures.isEmpty ? loop.objectOf?.(key) : undefined

@@ -11,8 +11,6 @@ export interface EnabledControllers {
    * that set up a process's own network run in every process, without the Lease.
    */
   readonly needsLease: (definition: ControllerDefinition) => boolean
-  /** Returns the controllers that start together with this one. */
-  readonly dependenciesOf: (definition: ControllerDefinition) => readonly ControllerDefinition[]
 }
 
 export function findEnabledControllers(
@@ -21,18 +19,14 @@ export function findEnabledControllers(
 ): EnabledControllers {
   const gates = gatesOf(options?.gates)
   const isEnabled = ({ gate }: Pick<ControllerDefinition, 'gate'>): boolean => gate === undefined || gates.has(gate)
-  const withEnabledInterests = (definition: ControllerDefinition): ControllerDefinition =>
-    definition.startTriggers.every(isEnabled)
+  const withEnabledTriggers = (definition: ControllerDefinition): ControllerDefinition =>
+    definition.startTriggers === undefined
       ? definition
       : { ...definition, startTriggers: definition.startTriggers.filter(isEnabled) }
-  const all = selected.filter(isEnabled).map(withEnabledInterests)
-  // A controller that has a start trigger behind a disabled gate is never started as a dependency.
-  const fullyEnabled = all.filter(definition => selected.includes(definition))
+  const all = selected.filter(isEnabled).map(withEnabledTriggers)
   const hasOwnNetwork = options?.isShared === true && options.fabric !== undefined
   return {
     all,
-    needsLease: ({ runsInEveryProcess }) => !(hasOwnNetwork && runsInEveryProcess === true),
-    dependenciesOf: ({ alsoStarts }) =>
-      alsoStarts.flatMap(name => fullyEnabled.find(definition => definition.name === name) ?? [])
+    needsLease: ({ runsInEveryProcess }) => !(hasOwnNetwork && runsInEveryProcess === true)
   }
 }

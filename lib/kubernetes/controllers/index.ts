@@ -108,6 +108,10 @@ export {
   ControllerScope,
   type ReconcileResult
 } from './controller-framework.js'
-export { type ControllerManagerConfig, LeaderElectedControllers } from './leader-elected-controllers.js'
+export {
+  type ConnectionFollowerProtocol,
+  type ControllerManagerConfig,
+  LeaderElectedControllers
+} from './leader-elected-controllers.js'
 export { type ControllerOptions, controllerDefaults, optionsFor } from './options.js'
 export { createScopeState, type ScopeState, scopeHandlers } from './wake-controller-on-messages.js'

@@ -1,18 +1,26 @@
 // Ties the controllers to the controller manager's leader election, and publishes the manager's status.
 //
+// The controllers share the manager's informers and its connection to the API.
+//
 // While the manager holds the Lease, each controller starts when it is first needed (lazy-start.ts). Like upstream's
 // process, the manager stops if it loses the Lease, and its supervisor restarts it.
 
-import type { Context, Delay } from '../../runtime/actor/index.js'
-import { Cpu, type CpuOptions, type Ref } from '../../runtime/actor/index.js'
-import type { CpuOwnerProtocol } from '../client/index.js'
-import { ApiClient, type ApiRef, type ElectionTiming, LeaderElector } from '../client/index.js'
+import { type Context, Cpu, type CpuOptions, type Ref } from '../../runtime/actor/index.js'
+import {
+  ApiClient,
+  type ApiRef,
+  type ConnectionStatus,
+  type ElectionTiming,
+  LeaderElector,
+  SharedInformers,
+  type SharedInformersProtocol
+} from '../client/index.js'
 import { type CandidateStart, candidateOf, isHeldByOtherMember } from '../names/index.js'
 import type { ControllerDefinition } from './controller-framework.js'
 import { ControllerSupervisor } from './controller-supervisor.js'
 import type { ControllerSelection } from './controllers-flag.js'
 import { type EnabledControllers, findEnabledControllers } from './enabled-controllers.js'
-import { LazyControllerStarter } from './lazy-start.js'
+import { startWhenNeeded } from './lazy-start.js'
 import type { ControllerOptions } from './options.js'
 
 export interface ControllerManagerConfig extends CandidateStart {
@@ -27,26 +35,29 @@ export interface ControllerManagerConfig extends CandidateStart {
   readonly election?: ElectionTiming
 }
 
+export interface ConnectionFollowerProtocol {
+  connectionChanged(status: ConnectionStatus): void
+}
+
 type SpawnController = (
   address: string,
-  args: { readonly name: string; readonly options: Partial<ControllerOptions> },
+  args: { readonly name: string; readonly options: Partial<ControllerOptions>; readonly connection: ConnectionStatus },
   placement: { readonly thread: string } | undefined
 ) => void
 
 export class LeaderElectedControllers {
   /** The manager and all its controllers are one component, as they are one process upstream. */
   readonly cpu: Cpu | undefined
+  readonly informers: SharedInformers
   readonly #ctx: Context<unknown>
   readonly #selection: ControllerSelection
   readonly #enabled: EnabledControllers
   readonly #hasThreadPerController: boolean
   readonly #supervisor: ControllerSupervisor
-  readonly #lazyStart: LazyControllerStarter
   readonly #elector: LeaderElector
   /** The identity of the leader, if the leader runs in another kabuki process. */
   #remoteLeader: string | undefined
   #leadingSinceMs = 0
-  #isFailover = false
 
   constructor(
     ctx: Context<unknown>,
@@ -55,14 +66,16 @@ export class LeaderElectedControllers {
     spawn: SpawnController
   ) {
     const cpu = config.cpu && new Cpu(ctx, config.cpu)
-    const cpuOwner = cpu && (ctx.self as string as Ref<CpuOwnerProtocol>)
     this.cpu = cpu
+    // Upstream turns WatchListClient on in every release, so the first lists are of the latest state.
     const client = new ApiClient(ctx, {
       apiservers: config.apiservers,
       fieldManager: 'kube-controller-manager',
       timing: config.options?.client,
-      spend: cpu && (workMs => cpu.spend(workMs))
+      spend: cpu && (workMs => cpu.spend(workMs)),
+      onStatus: status => this.#shareConnection(status)
     })
+    this.informers = new SharedInformers(ctx, client)
     const enabled = findEnabledControllers(selection.ok ? selection.selected : [], config.options)
     this.#ctx = ctx
     this.#selection = selection
@@ -71,24 +84,16 @@ export class LeaderElectedControllers {
     this.#supervisor = new ControllerSupervisor(ctx, config.keptDown ?? [], {
       mayRun: definition => this.#mayRun(definition),
       spawn: (address, definition) => {
-        const options = {
-          ...config.options,
-          cpuOwner,
-          leadingSinceMs: this.#leadingSinceMs,
-          isFailover: this.#isFailover
-        }
+        const manager = ctx.self as string as Ref<SharedInformersProtocol>
+        const options = { ...config.options, manager, leadingSinceMs: this.#leadingSinceMs }
         spawn(
           address,
-          { name: definition.name, options },
+          { name: definition.name, options, connection: client.connection.status },
           this.#hasThreadPerController ? { thread: address } : undefined
         )
         this.#publishStatus()
-        for (const dependency of enabled.dependenciesOf(definition)) this.#startEagerly(dependency)
       }
     })
-    this.#lazyStart = new LazyControllerStarter(ctx, client, enabled.all.filter(enabled.needsLease), definition =>
-      this.#supervisor.start(definition)
-    )
     this.#elector = new LeaderElector(ctx, client, {
       ...config.election,
       namespace: 'kube-system',
@@ -135,7 +140,7 @@ export class LeaderElectedControllers {
 
   startIfLeading(address: string): void {
     const definition = this.#enabled.all.find(candidate => this.#supervisor.addressOf(candidate) === address)
-    if (definition !== undefined && this.#elector.leading) this.#startEagerly(definition)
+    if (definition !== undefined && this.#elector.leading) this.#supervisor.start(definition)
   }
 
   setHeld(addresses: readonly string[], spared: readonly string[]): void {
@@ -155,30 +160,21 @@ export class LeaderElectedControllers {
     if (this.#mayRun(definition)) this.#ctx.run(this.#supervisor.restartAfterBackOff(definition))
   }
 
-  closeUnusedWatches(): void {
-    this.#lazyStart.settled()
-  }
-
-  delayedStarts(): Delay[] {
-    return this.#lazyStart.delays()
-  }
-
   #mayRun(definition: ControllerDefinition): boolean {
     return this.#elector.leading || !this.#enabled.needsLease(definition)
   }
 
-  /** Starts a controller without waiting for an object that it would reconcile. */
-  #startEagerly(definition: ControllerDefinition): void {
-    this.#lazyStart.markStarted(definition)
-    this.#supervisor.start(definition)
+  #shareConnection(status: ConnectionStatus): void {
+    for (const address of this.runningAddresses)
+      this.#ctx.tell(address as Ref<ConnectionFollowerProtocol>, 'connectionChanged', status)
   }
 
   #handleStartedLeading(isFailover: boolean): void {
     this.#ctx.log('started leading')
     this.#leadingSinceMs = this.#ctx.clusterMs
-    this.#isFailover = isFailover
     this.#publishStatus()
-    this.#lazyStart.start(isFailover)
+    for (const definition of this.#enabled.all.filter(this.#enabled.needsLease))
+      startWhenNeeded(definition, this.informers, isFailover, () => this.#supervisor.start(definition))
   }
 
   #handleObservedLeader(leader: string): void {

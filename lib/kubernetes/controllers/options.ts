@@ -4,7 +4,7 @@
 import type { Firewall } from '../../io/sockets/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import type { IpFamily } from '../../runtime/std/index.js'
-import { type ClientTiming, type CpuOwnerProtocol, type RateLimit, retryLimitDefault } from '../client/index.js'
+import { type ClientTiming, type RateLimit, retryLimitDefault, type SharedInformersProtocol } from '../client/index.js'
 import type { GateConfig } from '../feature-gates/index.js'
 import { type ManagerFlagValues, mapManagerFlags } from '../manager-flags/index.js'
 import type { RouterProtocol, RouteTable } from '../network/index.js'
@@ -17,8 +17,8 @@ export interface ControllerNetworkProtocol {
 
 export interface ControllerOptions extends ManagerFlagValues {
   readonly gates?: GateConfig
-  /** The manager whose share of the cores the controller uses, if work has a price. */
-  readonly cpuOwner?: Ref<CpuOwnerProtocol> | undefined
+  /** The manager whose informers and connection the controller shares. A user's controller has its own. */
+  readonly manager?: Ref<SharedInformersProtocol>
   readonly nodeMonitorPeriodMs: number
   readonly nodeMonitorGracePeriodMs: number
   readonly nodeStartupGracePeriodMs: number
@@ -66,8 +66,6 @@ export interface ControllerOptions extends ManagerFlagValues {
   readonly balancerPrefixes: readonly string[]
   /** When the controller manager took its Lease, on the cluster's clock. The manager sets this for each controller. */
   readonly leadingSinceMs?: number
-  /** Whether the manager took over from an earlier leader. The manager sets this. */
-  readonly isFailover?: boolean
 }
 
 export const controllerDefaults: ControllerOptions = {

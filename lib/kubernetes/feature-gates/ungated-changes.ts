@@ -21,6 +21,8 @@ export const ungatedChanges = {
   // An image volume needs a reference in a pod template, as it does in a pod.
   TemplateImageVolumeNeedsReference: '1.37',
   NodeProviderIDSetOnce: '1.37', // Changing the provider ID is reported as Invalid instead of Forbidden.
+  // A StatefulSet is synced when a pod becomes available, and not a whole `minReadySeconds` after its last sync.
+  StatefulSetSyncsAtAvailability: '1.36',
   PodResizeValidator: '1.36', // Admission rejects a resize that can never fit on the node.
   ContainerEventsWithoutName: '1.35', // The event messages are just "Container created" and "Container started".
   // A restarted kubelet keeps the results of probes. Upstream's gate for the old behaviour is deprecated and off.

@@ -21,8 +21,6 @@ export interface CacheQuery {
   readonly namespace: string
   readonly labelSelector: string
   readonly fieldSelector: string
-  /** Whether the cache only tracks owners and finalizers. Only deletions then count, because it skips most updates. */
-  readonly isOwnershipOnly: boolean
   readonly revision: number
 }
 
@@ -32,7 +30,6 @@ type MissedChangeCounter = (query: CacheQuery) => number | undefined
 const cachesMax = 12
 const timersMax = 5
 const errorCharsMax = 200
-const ownershipTerm = 'with owners or finalizers'
 /** An inspection joins both selectors, so the terms of the field selector are recognized by their keys. */
 const fieldTermPattern = /^(metadata|spec|status)\.[\w.]+(=|!=)/
 
@@ -83,14 +80,13 @@ function describeLag(cache: CacheInspection, countMissed: MissedChangeCounter): 
 
 function queryOf({ kind: kindAndGroup, namespace = '', selector, revision }: CacheInspection): CacheQuery {
   const [kind = '', ...groupParts] = kindAndGroup.split('.')
-  const terms = selector.split(',').filter(term => term !== '' && term !== ownershipTerm)
+  const terms = selector.split(',').filter(term => term !== '')
   return {
     kind,
     group: groupParts.join('.'),
     namespace,
     labelSelector: terms.filter(term => !fieldTermPattern.test(term)).join(','),
     fieldSelector: terms.filter(term => fieldTermPattern.test(term)).join(','),
-    isOwnershipOnly: selector.endsWith(ownershipTerm),
     revision
   }
 }

@@ -76,7 +76,7 @@ export {
 } from './managed-fields.js'
 export * from './name-validation.js'
 export { evictionOf, isDrained } from './node-drain.js'
-export { controllerOf, controllerReference, hasOwnerOrDeletionState, isControlledBy } from './owner-references.js'
+export { controllerOf, controllerReference, isControlledBy } from './owner-references.js'
 export {
   applyJsonPatch,
   applyMergePatch,

@@ -5,11 +5,6 @@ import type { ApiObject, OwnerReference } from './api-object.js'
 export const controllerOf = (object: ApiObject): OwnerReference | undefined =>
   object.metadata.ownerReferences?.find(reference => reference.controller === true)
 
-/** Returns whether the object has an owner reference or a finalizer, or is being deleted. */
-export const hasOwnerOrDeletionState = ({
-  metadata: { ownerReferences = [], finalizers = [], deletionTimestamp }
-}: ApiObject): boolean => ownerReferences.length > 0 || finalizers.length > 0 || deletionTimestamp !== undefined
-
 export function isControlledBy(object: ApiObject, owner: ApiObject): boolean {
   return owner.metadata.uid !== undefined && controllerOf(object)?.uid === owner.metadata.uid
 }

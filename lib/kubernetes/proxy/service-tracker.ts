@@ -54,10 +54,14 @@ export class ServiceTracker {
     })
     this.#services.addHandler({
       add: handleService,
-      update: (_old, service) => handleService(service),
+      update: (old, service) => (old === service ? undefined : handleService(service)),
       delete: handleService
     })
-    this.#slices.addHandler({ add: handleSlice, update: (_old, slice) => handleSlice(slice), delete: handleSlice })
+    this.#slices.addHandler({
+      add: handleSlice,
+      update: (old, slice) => (old === slice ? undefined : handleSlice(slice)),
+      delete: handleSlice
+    })
     this.#services.start()
     this.#slices.start()
   }

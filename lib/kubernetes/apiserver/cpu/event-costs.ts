@@ -23,7 +23,6 @@ export class EventCosts {
   /** A change is encoded once for all watchers, so this counts the events that have been paid for. */
   readonly #encodedCounts: Record<Encoding, number> = { Json: 0, Protobuf: 0 }
   #eventCount = Number.POSITIVE_INFINITY
-  #servedComponents: string[] | undefined
   #workMs = 0
 
   constructor(server: ServerWork, resource: string) {
@@ -37,17 +36,10 @@ export class EventCosts {
     this.charge(this.#costMs('cacheEvent', totalOf(events)))
   }
 
-  /**
-   * Returns the work for each watcher of a group. A shared informer counts once, and its component pays for decoding
-   * the events.
-   */
-  sendMs({ sharedBy }: Watcher, groupSize: number, matched: MatchedEvents): number {
-    if (sharedBy === undefined) return this.#costMs('sendEvent', matched)
-    this.#servedComponents ??= []
-    if (this.#servedComponents.includes(sharedBy)) return 0
-    this.#servedComponents.push(sharedBy)
-    this.#server.informers.add(sharedBy, this.#costMs('informerEvent', matched))
-    return this.#costMs('sendEvent', matched) / groupSize
+  /** Returns the work for each watcher of a group. */
+  sendMs({ payer }: Watcher, matched: MatchedEvents): number {
+    if (payer !== undefined) this.#server.informers.add(payer, this.#costMs('informerEvent', matched))
+    return this.#costMs('sendEvent', matched)
   }
 
   skip(count: number): void {

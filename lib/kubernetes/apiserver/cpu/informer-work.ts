@@ -1,6 +1,6 @@
 // Has the controller manager and the scheduler pay for the events that their informers decode.
 //
-// They cannot price that work themselves, because they receive deltas, and each controller gets its own copy.
+// They cannot price that work themselves, because they receive deltas.
 
 import type { Context, Ref } from '../../../runtime/actor/index.js'
 import type { CpuOwnerProtocol } from '../../client/index.js'

@@ -35,7 +35,6 @@ export class PricedRequest implements RequestWork {
   readonly #incoming: IncomingRequest
   readonly #target: RequestTarget
   readonly #task = new CpuTask()
-  #call: ResourceCall | undefined
   #price: PricedWork = 'getJson'
   /** The size of the object that the verb's price has been paid for. */
   #paidBytes = 0
@@ -61,7 +60,6 @@ export class PricedRequest implements RequestWork {
   /** Charges the rest of the verb's price. A request for anything but a stored resource counts as a small get. */
   handle(call: ResourceCall | undefined): Flow<void> {
     if (call !== undefined) {
-      this.#call = call
       this.encoding = encodingOf(this.#incoming, call)
       this.#price = priceOf(call, this.encoding)
       this.#task.deadlineMs = call.deadlineMs
@@ -73,9 +71,7 @@ export class PricedRequest implements RequestWork {
     return this.#spend(Math.max(0, workMs), wakeUps.handler)
   }
 
-  *sendItems(entries: readonly CacheEntry[], skippedCount: number, selectionKey: string): Flow<void> {
-    const { ctx, sharedLists } = this.#server
-    if (sharedLists.isPaidByAnother(this.#call as ResourceCall, selectionKey, ctx.nowMs)) return
+  *sendItems(entries: readonly CacheEntry[], skippedCount: number): Flow<void> {
     let jsonBytes = 0
     for (const entry of entries) jsonBytes += entry.jsonBytes
     if (this.#incoming.light) this.informerWorkMs = this.#costMs('informerItem', jsonBytes, entries.length)

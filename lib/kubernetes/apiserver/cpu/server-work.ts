@@ -3,7 +3,6 @@
 import { Cpu, type CpuOptions } from '../../../runtime/actor/index.js'
 import type { ServerContext } from '../context/actor-protocol.js'
 import type { StoreClient } from '../storage/store-client.js'
-import { SharedLists } from './clients.js'
 import { InformerWork } from './informer-work.js'
 import { OverloadReporter } from './overload-reporter.js'
 
@@ -12,7 +11,6 @@ export interface ServerWork {
   readonly cpu: Cpu
   readonly store: Pick<StoreClient, 'sparedReadsMs'>
   readonly overload: OverloadReporter
-  readonly sharedLists: SharedLists
   readonly informers: InformerWork
 }
 
@@ -21,6 +19,5 @@ export const createServerWork = (ctx: ServerContext, store: StoreClient, options
   cpu: new Cpu(ctx, options),
   store,
   overload: new OverloadReporter(ctx),
-  sharedLists: new SharedLists(),
   informers: new InformerWork(ctx)
 })

@@ -42,7 +42,6 @@ export const autoscalerController: ControllerDefinition = {
   name: 'horizontal-pod-autoscaler',
   queueName: 'horizontalpodautoscaler',
   startTriggers: [{ resource: resources.horizontalPodAutoscalers }],
-  alsoStarts: [],
   start: scope => new AutoscalerController(scope)
 }
 
@@ -107,6 +106,7 @@ class AutoscalerController {
   readonly #recorder: EventRecorder
   readonly #histories = new Map<string, ScalingHistory>()
   readonly #selectors = new Map<string, string>() // The pod selector that each autoscaler used last.
+  readonly #expectations
   readonly #queue
   readonly #autoscalers
   readonly #pods
@@ -114,6 +114,7 @@ class AutoscalerController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('horizontal-pod-autoscaler')
+    this.#expectations = scope.expectations()
     this.#queue = scope.loop({
       workers: scope.options.concurrentHorizontalPodAutoscalerSyncs,
       reconcile: key => this.#reconcile(key)
@@ -138,6 +139,7 @@ class AutoscalerController {
     }
     // A failed sync also waits for the regular period, because retrying sooner would not make metrics available sooner.
     this.#scope.addPeriodic(this.#queue, key, syncPeriodMs, 'cluster')
+    if (this.#scope.gates.has('StaleControllerConsistencyHPA') && !this.#expectations.areMet(key)) return 'done'
     const draft = new StatusDraft(autoscaler, this.#scope.ctx.clusterMs)
     const target = yield* this.#getScale(autoscaler)
     if ('message' in target) {
@@ -451,7 +453,8 @@ class AutoscalerController {
       conditions: [...draft.conditions]
     }
     if (semanticEqual(status, autoscaler.status)) return
-    const result = yield* this.#scope.client.updateStatus(resources.horizontalPodAutoscalers, { ...autoscaler, status })
+    const client = this.#scope.client.expecting(this.#expectations.of(objectKey(autoscaler.metadata)))
+    const result = yield* client.updateStatus(resources.horizontalPodAutoscalers, { ...autoscaler, status })
     if (!result.ok && result.error.reason !== 'NotFound') this.#queue.addRateLimited(objectKey(autoscaler.metadata))
   }
 }

@@ -12,16 +12,9 @@ import {
   doneOrRetry,
   type ReconcileResult
 } from '../controller-framework.js'
-import {
-  bootstrapTokenNamespace,
-  bootstrapTokenType,
-  detachedSignature,
-  isBootstrapToken,
-  parseSigningToken,
-  tokenExpiresAtMs
-} from './bootstrap-token.js'
+import { detachedSignature, isBootstrapToken, parseSigningToken, tokenExpiresAtMs } from './bootstrap-token.js'
 
-const clusterInfoRef = { namespace: 'kube-public', name: 'cluster-info' }
+const clusterInfoKey = 'kube-public/cluster-info'
 const signaturePrefix = 'jws-kubeconfig-'
 
 export const bootstrapSigner: ControllerDefinition = {
@@ -29,7 +22,6 @@ export const bootstrapSigner: ControllerDefinition = {
   serviceAccount: 'bootstrap-signer',
   queueName: 'bootstrap_signer_queue',
   startTriggers: [{ resource: resources.secrets, filter: isBootstrapToken }],
-  alsoStarts: [],
   startsOnFailover: true,
   start: scope => new BootstrapSigner(scope)
 }
@@ -40,30 +32,24 @@ class BootstrapSigner {
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
-    const { namespace, name } = clusterInfoRef
-    const fieldSelector = `metadata.name=${name}`
     const configMaps = scope.reconcileEach({
       resource: resources.configMaps,
-      namespace,
-      fieldSelector,
+      filter: ({ metadata }) => objectKey(metadata) === clusterInfoKey,
       reconcile: configMap => this.#sign(configMap)
     })
-    this.#secrets = scope.informer({
-      resource: resources.secrets,
-      namespace: bootstrapTokenNamespace,
-      fieldSelector: `type=${bootstrapTokenType}`
-    })
+    this.#secrets = scope.informer({ resource: resources.secrets })
     const enqueue = (secret: Secret): void => {
-      configMaps.requeue(objectKey(clusterInfoRef))
+      if (!isBootstrapToken(secret)) return
+      configMaps.requeue(clusterInfoKey)
       const remainingMs = tokenExpiresAtMs(secret) - scope.ctx.clusterMs
-      if (remainingMs > 0 && remainingMs < Number.POSITIVE_INFINITY)
-        configMaps.requeue(objectKey(clusterInfoRef), remainingMs)
+      if (remainingMs > 0 && remainingMs < Number.POSITIVE_INFINITY) configMaps.requeue(clusterInfoKey, remainingMs)
     }
     this.#secrets.addHandler({ add: enqueue, update: (_, secret) => enqueue(secret), delete: enqueue })
   }
 
   *#sign(configMap: ConfigMap): Flow<ReconcileResult> {
-    const data = withSignatures(configMap.data ?? {}, this.#secrets.store.values(), this.#scope.ctx.clusterMs)
+    const tokens = this.#secrets.store.values().filter(isBootstrapToken)
+    const data = withSignatures(configMap.data ?? {}, tokens, this.#scope.ctx.clusterMs)
     return sameMap(data, configMap.data)
       ? 'done'
       : doneOrRetry(yield* this.#scope.client.update(resources.configMaps, { ...configMap, data }), 'Conflict')

@@ -3,15 +3,15 @@
 
 import { concatBytes, encodeBase64Url, sha256 } from '../../../runtime/std/index.js'
 import type { Secret } from '../../kinds/index.js'
-import { type ApiObject, parseTime } from '../../object/index.js'
+import { parseTime } from '../../object/index.js'
 
-export const bootstrapTokenType = 'bootstrap.kubernetes.io/token'
-export const bootstrapTokenNamespace = 'kube-system'
+const bootstrapTokenType = 'bootstrap.kubernetes.io/token'
+const bootstrapTokenNamespace = 'kube-system'
 const namePrefix = 'bootstrap-token-'
 const encoder = new TextEncoder()
 
-export const isBootstrapToken = ({ metadata }: ApiObject): boolean =>
-  metadata.namespace === bootstrapTokenNamespace && metadata.name?.startsWith(namePrefix) === true
+export const isBootstrapToken = ({ metadata, type }: Secret): boolean =>
+  metadata.namespace === bootstrapTokenNamespace && type === bootstrapTokenType
 
 export interface BootstrapToken {
   readonly id: string

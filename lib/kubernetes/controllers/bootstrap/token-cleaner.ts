@@ -3,20 +3,17 @@
 import { resources } from '../../client/index.js'
 import { objectKey } from '../../object/index.js'
 import { type ControllerDefinition, doneOrRetry } from '../controller-framework.js'
-import { bootstrapTokenNamespace, bootstrapTokenType, isBootstrapToken, tokenExpiresAtMs } from './bootstrap-token.js'
+import { isBootstrapToken, tokenExpiresAtMs } from './bootstrap-token.js'
 
 export const tokenCleaner: ControllerDefinition = {
   name: 'token-cleaner-controller',
   serviceAccount: 'token-cleaner',
   queueName: 'token_cleaner',
   startTriggers: [{ resource: resources.secrets, filter: isBootstrapToken }],
-  alsoStarts: [],
   start(scope) {
     const secrets = scope.reconcileEach({
       resource: resources.secrets,
-      namespace: bootstrapTokenNamespace,
-      fieldSelector: `type=${bootstrapTokenType}`,
-      filter: secret => tokenExpiresAtMs(secret) < Number.POSITIVE_INFINITY,
+      filter: secret => isBootstrapToken(secret) && tokenExpiresAtMs(secret) < Number.POSITIVE_INFINITY,
       *reconcile(secret) {
         const remainingMs = tokenExpiresAtMs(secret) - scope.ctx.clusterMs
         if (remainingMs > 0) {

@@ -15,7 +15,6 @@ export const certificateApprovingController: ControllerDefinition = {
   name: 'certificatesigningrequest-approving-controller',
   serviceAccount: 'certificate-controller',
   startTriggers: [{ resource: resources.certificateSigningRequests }],
-  alsoStarts: [],
   start(scope) {
     scope.reconcileEach({
       backOffBaseMs: 200,

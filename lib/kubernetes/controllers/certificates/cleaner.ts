@@ -14,8 +14,6 @@ export const certificateCleaner: ControllerDefinition = {
   name: 'certificatesigningrequest-cleaner-controller',
   serviceAccount: 'certificate-controller',
   startTriggers: [{ resource: resources.certificateSigningRequests }],
-  alsoStarts: [],
-  startDelayMs: 10_000,
   start(scope) {
     const requests = scope.reconcileEach({
       resource: resources.certificateSigningRequests,
@@ -43,12 +41,10 @@ export const podCertificateCleaner: ControllerDefinition = {
   serviceAccount: 'podcertificaterequestcleaner',
   gate: 'PodCertificateRequest',
   startTriggers: [{ resource: resources.podCertificateRequests }],
-  alsoStarts: [],
   start(scope) {
     const resource = resources.podCertificateRequests
     const requests = scope.reconcileEach({
       resource,
-      metadataOnly: true,
       filter: request => !isBeingDeleted(request),
       *reconcile({ metadata }) {
         const { creationTimestamp = '', uid = '' } = metadata

@@ -22,7 +22,6 @@ export const certificateSigningController: ControllerDefinition = {
   name: 'certificatesigningrequest-signing-controller',
   serviceAccount: 'certificate-controller',
   startTriggers: [{ resource: resources.certificateSigningRequests }],
-  alsoStarts: [],
   start: scope => new CertificateSigningController(scope)
 }
 

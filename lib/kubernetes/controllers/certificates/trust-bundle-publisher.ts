@@ -15,8 +15,6 @@ export const trustBundlePublisher: ControllerDefinition = {
   name: 'kube-apiserver-serving-clustertrustbundle-publisher-controller',
   serviceAccount: 'kube-apiserver-serving-clustertrustbundle-publisher',
   gate: 'ClusterTrustBundle',
-  startTriggers: [{ resource: resources.namespaces }],
-  alsoStarts: [],
   start(scope) {
     const { client, options } = scope
     // With `--tls-cert-file`, clients also trust the server's own certificate. It is filtered out because a bundle may
@@ -26,14 +24,16 @@ export const trustBundlePublisher: ControllerDefinition = {
     const trustBundle = [...new Set(authorities.map(formatPem))].join('')
     const name = `${signerName.replace('/', ':')}:${sha256(trustBundle).subarray(0, digestBytes).toHex()}`
     const [resource, spec] = [resources.clusterTrustBundles, { signerName, trustBundle }]
-    const bundles = scope.informer({ resource, fieldSelector: `spec.signerName=${signerName}` })
+    const bundles = scope.informer({ resource })
     const queue = scope.loop({
       *reconcile() {
         const current = bundles.store.get(name)
         if (current === undefined) return doneOrRetry(yield* client.create(resource, { metadata: { name }, spec }))
         if (current.spec.trustBundle !== trustBundle)
           return doneOrRetry(yield* client.update(resource, { ...current, spec }))
-        const stale = [...bundles.store.values()].find(bundle => bundle !== current && !isBeingDeleted(bundle))
+        const stale = bundles.store
+          .values()
+          .find(bundle => bundle.spec.signerName === signerName && bundle !== current && !isBeingDeleted(bundle))
         if (stale === undefined) return 'done'
         const reason = `the current bundle of ${signerName} was ${name}`
         return doneOrRetry(yield* scope.because({ reason }, client.delete(resource, stale.metadata)))

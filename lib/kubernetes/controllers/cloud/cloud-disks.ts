@@ -28,15 +28,12 @@ export const cloudDiskController: ControllerDefinition = {
   name: 'cloud-disk-controller',
   isDisabledByDefault: true,
   extraRules: [
-    rule('list watch', 'core', 'nodes persistentvolumeclaims'),
-    rule('list watch create', 'core', 'persistentvolumes'),
-    rule('list watch', 'storage.k8s.io', 'storageclasses volumeattachments'),
-    rule('list watch create', 'storage.k8s.io', 'csidrivers'),
+    rule('create', 'core', 'persistentvolumes'),
+    rule('create', 'storage.k8s.io', 'csidrivers'),
     rule('patch', 'storage.k8s.io', 'volumeattachments/status'),
     events
   ],
   startTriggers: [{ resource: resources.persistentVolumeClaims }, { resource: resources.persistentVolumes }],
-  alsoStarts: [],
   start: scope => new CloudDiskController(scope)
 }
 
@@ -87,7 +84,7 @@ class CloudDiskController {
     const storageClass = this.#classes.store.get(classNameOf(claim))
     if (storageClass === undefined) return 'retry'
     const volume = buildVolume(claim, storageClass, this.#nodeOf(claim)?.metadata.labels ?? {})
-    return doneOrRetry(yield* this.#scope.client.create(resources.persistentVolumes, volume), 'AlreadyExists')
+    return doneOrRetry(yield* this.#scope.cachingClient.create(resources.persistentVolumes, volume), 'AlreadyExists')
   }
 
   /** Without a chosen node, the claim's ordinal decides, so that a StatefulSet's disks are spread over the zones. */
@@ -104,14 +101,14 @@ class CloudDiskController {
     const name = spec.csi?.driver
     if (name === undefined || this.#drivers.store.get(name) !== undefined) return 'done'
     const csiDriver = { metadata: { name }, spec: { attachRequired: !isFileShareDriver(name) } }
-    return doneOrRetry(yield* this.#scope.client.create(resources.csiDrivers, csiDriver), 'AlreadyExists')
+    return doneOrRetry(yield* this.#scope.cachingClient.create(resources.csiDrivers, csiDriver), 'AlreadyExists')
   }
 
   *#attach({ metadata }: VolumeAttachment): Flow<ReconcileResult> {
     yield* delay(attachMs)
     const patch = { status: { attached: true } }
     const options = { type: 'merge', subresource: 'status' } as const
-    return doneOrRetry(yield* this.#scope.client.patch(resources.volumeAttachments, metadata, patch, options))
+    return doneOrRetry(yield* this.#scope.cachingClient.patch(resources.volumeAttachments, metadata, patch, options))
   }
 }
 

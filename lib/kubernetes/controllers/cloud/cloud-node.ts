@@ -38,14 +38,13 @@ export interface CloudInstance {
 
 export const cloudNodeController: ControllerDefinition = {
   name: 'cloud-node-controller',
-  extraRules: [rule('read patch delete', 'core', 'nodes'), rule('patch', 'core', 'nodes/status'), events],
+  extraRules: [rule('get patch delete', 'core', 'nodes'), rule('patch', 'core', 'nodes/status'), events],
   startTriggers: [
     {
       resource: resources.nodes,
       filter: ({ metadata }) => metadata.annotations?.[providedNodeIpAnnotation] !== undefined
     }
   ],
-  alsoStarts: [],
   start: scope => new CloudNodeController(scope)
 }
 

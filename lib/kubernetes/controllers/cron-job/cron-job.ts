@@ -31,7 +31,6 @@ import { RunLog } from './missed-runs.js'
 export const cronJobController: ControllerDefinition = {
   name: 'cronjob-controller',
   startTriggers: [{ resource: resources.cronJobs }],
-  alsoStarts: [],
   start: scope => new CronJobController(scope)
 }
 

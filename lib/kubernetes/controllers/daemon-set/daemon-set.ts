@@ -10,8 +10,10 @@ import { applyAdoptionPlan, planAdoption } from '../pods/adoption.js'
 import { RevisionHistory, surplusRevisions } from '../pods/controller-revisions.js'
 import { OwnedPods } from '../pods/owned-pods.js'
 import { PodControl } from '../pods/pod-control.js'
+import { PodExpectations } from '../pods/pod-expectations.js'
 import { holdOfFailure } from '../pods/pod-holds.js'
 import { nextAvailableMs } from '../pods/pod-status-predicates.js'
+import { writeStatus } from '../pods/write-status.js'
 import { calculateDaemonSetStatus, type DaemonSetSnapshot, planDaemonPods, planDaemonUpdate } from './daemon-plan.js'
 import { buildDaemonPod, hashLabel, targetNodeOf } from './daemon-pod.js'
 import { explainDeletion, holdOfDaemonSet, NodeVacancies } from './daemon-reasons.js'
@@ -20,7 +22,6 @@ export const daemonSetController: ControllerDefinition = {
   name: 'daemonset-controller',
   serviceAccount: 'daemon-set-controller',
   startTriggers: [{ resource: resources.daemonSets }],
-  alsoStarts: [],
   start: scope => new DaemonSetController(scope)
 }
 
@@ -43,6 +44,7 @@ class DaemonSetController {
   readonly #recorder: EventRecorder
   readonly #failedPodBackoffs = new Map<string, Backoff>()
   readonly #vacancies = new Map<string | undefined, NodeVacancies>() // Keyed by the DaemonSet's UID.
+  readonly #expectations
   readonly #podControl
   readonly #queue
   readonly #sets
@@ -53,7 +55,8 @@ class DaemonSetController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('daemonset-controller')
-    this.#podControl = new PodControl(scope, this.#recorder)
+    this.#expectations = new PodExpectations(scope, 'StaleControllerConsistencyDaemonSet', key => this.#queue.add(key))
+    this.#podControl = new PodControl(scope, this.#recorder, this.#expectations)
     this.#queue = scope.loop({
       workers: scope.options.concurrentDaemonsetSyncs,
       objectOf: key => this.#sets.store.get(key),
@@ -97,14 +100,17 @@ class DaemonSetController {
       this.#recorder.event(set, 'Warning', 'SelectingAll', message)
       return 'done'
     }
+    if (this.#expectations.isCacheStale(set)) return 'retry'
     const revisions = yield* this.#history.listOwned(set)
     const newest = revisions === undefined ? undefined : yield* this.#history.ensureCurrent(set, revisions)
     if (revisions === undefined || newest === undefined) return 'retry'
     const hash = newest.revision.metadata.labels?.[hashLabel] ?? ''
+    const managesPods = this.#expectations.areMet(set)
     const snapshot = yield* this.#takeSnapshot(set, hash)
     if (snapshot === undefined) return 'retry'
+    if (!managesPods) return (yield* this.#updateStatus(snapshot, newest.collisionCount, false)) ? 'done' : 'retry'
     const isDone = yield* this.#manage(snapshot)
-    if (!(yield* this.#updateStatus(snapshot, newest.collisionCount)) || !isDone) return 'retry'
+    if (!(yield* this.#updateStatus(snapshot, newest.collisionCount, true)) || !isDone) return 'retry'
     const liveHashes = new Set(snapshot.pods.map(({ metadata }) => metadata.labels?.[hashLabel]))
     const old = revisions.filter(({ metadata }) => metadata.name !== newest.revision.metadata.name)
     const surplus = surplusRevisions(set, old, ({ metadata }) => liveHashes.has(metadata.labels?.[hashLabel]))
@@ -183,16 +189,20 @@ class DaemonSetController {
     return true
   }
 
-  *#updateStatus(snapshot: DaemonSetSnapshot, collisionCount: number | undefined): Flow<boolean> {
+  *#updateStatus(
+    snapshot: DaemonSetSnapshot,
+    collisionCount: number | undefined,
+    hasManagedPods: boolean
+  ): Flow<boolean> {
     const { set, pods, nowMs } = snapshot
     const dueMs = nextAvailableMs(pods, set.spec.minReadySeconds ?? 0, nowMs)
     if (dueMs !== undefined) this.#queue.addAwaited(objectKey(set.metadata), dueMs - nowMs)
     const status = calculateDaemonSetStatus(snapshot, collisionCount)
-    const { conditions } = set.status ?? {}
+    const { conditions, observedGeneration } = set.status ?? {}
+    if (!hasManagedPods && observedGeneration !== undefined) status.observedGeneration = observedGeneration
     const next = conditions === undefined ? status : { ...status, conditions }
     if (semanticEqual(next, set.status)) return true
-    const result = yield* this.#scope.client.updateStatus(resources.daemonSets, { ...set, status: next })
-    return result.ok || result.error.reason === 'NotFound'
+    return yield* writeStatus(this.#expectations.statusClientOf(set), resources.daemonSets, set, next)
   }
 }
 

@@ -17,7 +17,6 @@ import { Rollout } from './deployment-rollout.js'
 export const deploymentController: ControllerDefinition = {
   name: 'deployment-controller',
   startTriggers: [{ resource: resources.deployments }],
-  alsoStarts: ['replicaset-controller'],
   start: scope => new DeploymentController(scope)
 }
 

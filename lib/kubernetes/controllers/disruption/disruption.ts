@@ -15,7 +15,6 @@ import {
   semanticEqual,
   setCondition
 } from '../../object/index.js'
-import { rule } from '../../roles/index.js'
 import {
   type ControllerDefinition,
   type ControllerScope,
@@ -26,9 +25,7 @@ import { calculateExpectedPodCounts, disruptionTargetStaleAtMs, evaluateBudget, 
 
 export const disruptionController: ControllerDefinition = {
   name: 'disruption-controller',
-  extraRules: [rule('list watch', 'core', 'pods')],
   startTriggers: [{ resource: resources.podDisruptionBudgets }],
-  alsoStarts: [],
   start: scope => new DisruptionController(scope)
 }
 

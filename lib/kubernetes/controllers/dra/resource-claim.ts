@@ -6,16 +6,13 @@ import { type EventRecorder, indexers, resources } from '../../client/index.js'
 import { deleteProtectionFinalizer, type PodClaim, podClaimsOf } from '../../devices/index.js'
 import type { Pod, ResourceClaim } from '../../kinds/index.js'
 import { objectKey } from '../../object/index.js'
-import { rule } from '../../roles/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { buildClaimFromTemplate, planForClaim, planForPod } from './claim-plan.js'
 
 export const resourceClaimController: ControllerDefinition = {
   name: 'resource-claim-controller',
-  extraRules: [rule('list watch', 'resource.k8s.io', 'resourceclaimtemplates')],
   queueName: 'resource_claim',
   startTriggers: [{ resource: resources.resourceClaimTemplates }, { resource: resources.resourceClaims }],
-  alsoStarts: [],
   start: scope => new ResourceClaimController(scope)
 }
 
@@ -85,7 +82,7 @@ class ResourceClaimController {
     if (statuses.length > 0) {
       const patch = { metadata: { uid }, status: { resourceClaimStatuses: statuses } }
       const options = { type: 'strategic', subresource: 'status' } as const
-      if (!(yield* this.#scope.client.patch(resources.pods, pod.metadata, patch, options)).ok) return 'retry'
+      if (!(yield* this.#scope.cachingClient.patch(resources.pods, pod.metadata, patch, options)).ok) return 'retry'
     }
     for (const claim of plan.toReserve) {
       const reservedFor = [
@@ -93,7 +90,7 @@ class ResourceClaimController {
         { resource: 'pods', name: pod.metadata.name ?? '', uid }
       ]
       const reserved = { ...claim, status: { ...claim.status, reservedFor } }
-      if (!(yield* this.#scope.client.updateStatus(resources.resourceClaims, reserved)).ok) return 'retry'
+      if (!(yield* this.#scope.cachingClient.updateStatus(resources.resourceClaims, reserved)).ok) return 'retry'
     }
     return 'done'
   }
@@ -103,7 +100,7 @@ class ResourceClaimController {
     const template = this.#templates.store.get(`${pod.metadata.namespace}/${name}`)
     if (template === undefined)
       return { fault: `resource claim template "${name}": resourceclaimtemplate.resource.k8s.io "${name}" not found` }
-    const { client, gates } = this.#scope
+    const { cachingClient: client, gates } = this.#scope
     const created = yield* client.create(
       resources.resourceClaims,
       buildClaimFromTemplate(pod, podClaim, template, !gates.has('DRAClaimsDoNotBlockOwner'))
@@ -116,7 +113,7 @@ class ResourceClaimController {
   *#reconcileClaim(key: string): Flow<ReconcileResult> {
     let claim = this.#claims.store.get(key)
     if (claim === undefined) return 'done'
-    const { client } = this.#scope
+    const client = this.#scope.cachingClient
     const plan = planForClaim(claim, name => this.#pods.store.get(`${claim?.metadata.namespace}/${name}`))
     if (plan.status !== undefined) {
       const written = yield* client.updateStatus(resources.resourceClaims, { ...claim, status: plan.status })

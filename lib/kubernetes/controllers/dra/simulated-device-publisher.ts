@@ -14,11 +14,12 @@ const devicesAnnotation = 'kabuki.dev/devices'
 const nodeNameLabel = 'kabuki.dev/devices-of'
 const devicesMax = 128 // The maximum number of devices in one ResourceSlice.
 
+const isPublished = ({ metadata }: ResourceSlice): boolean => metadata.labels?.[nodeNameLabel] !== undefined
+
 export const nodeDevicesController: ControllerDefinition = {
   name: 'node-devices-controller',
   extraRules: [
-    rule('list watch', 'core', 'nodes'),
-    rule('read create update delete', 'resource.k8s.io', 'resourceslices'),
+    rule('create update delete', 'resource.k8s.io', 'resourceslices'),
     rule('create', 'resource.k8s.io', 'deviceclasses'),
     events
   ],
@@ -27,11 +28,9 @@ export const nodeDevicesController: ControllerDefinition = {
     // Existing slices also start the controller, because the annotation may have been removed while it was not running.
     {
       resource: resources.resourceSlices,
-      initialListOnly: true,
-      filter: ({ metadata }) => metadata.labels?.[nodeNameLabel] !== undefined
+      filter: isPublished
     }
   ],
-  alsoStarts: [],
   start: scope => new NodeDevicesController(scope)
 }
 
@@ -46,18 +45,18 @@ class NodeDevicesController {
     this.#recorder = scope.recorder('node-devices')
     const queue = scope.loop({ reconcile: name => this.#reconcile(name) })
     const enqueue = ({ metadata }: Node): void => queue.add(metadata.name ?? '')
-    this.#nodes = scope.informer({ resource: resources.nodes, metadataOnly: true })
+    this.#nodes = scope.informer({ resource: resources.nodes })
     const onNodeUpdate = (old: Node, node: Node): void => {
       if (old.metadata.annotations?.[devicesAnnotation] !== node.metadata.annotations?.[devicesAnnotation])
         enqueue(node)
     }
     this.#nodes.addHandler({ add: enqueue, update: onNodeUpdate, delete: enqueue })
-    this.#slices = scope.informer({ resource: resources.resourceSlices, labelSelector: nodeNameLabel })
+    this.#slices = scope.informer({ resource: resources.resourceSlices })
     this.#slices.addHandler({ delete: ({ spec }) => queue.add(spec.nodeName ?? '') })
   }
 
   *#reconcile(name: string): Flow<ReconcileResult> {
-    const { client } = this.#scope
+    const client = this.#scope.cachingClient
     const node = this.#nodes.store.get(name)
     const text = node?.metadata.annotations?.[devicesAnnotation] ?? ''
     const desired = parseDeviceCounts(text)
@@ -66,7 +65,9 @@ class NodeDevicesController {
         this.#recorder.event(node, 'Warning', 'InvalidDevices', `${devicesAnnotation}: ${desired}`)
       return 'done'
     }
-    const existingSlices = [...this.#slices.store.values()].filter(({ spec }) => spec.nodeName === name)
+    const existingSlices = [...this.#slices.store.values()].filter(
+      slice => isPublished(slice) && slice.spec.nodeName === name
+    )
     for (const slice of existingSlices) {
       if (desired.has(slice.spec.driver ?? '')) continue
       const reason = `${name} no longer had devices of ${slice.spec.driver}`

@@ -29,7 +29,6 @@ export const deviceTaintEvictionController: ControllerDefinition = {
     { resource: resources.resourceClaims },
     { resource: resources.deviceTaintRules, gate: 'DRADeviceTaintRules' }
   ],
-  alsoStarts: [],
   start: scope => new DeviceTaintEvictionController(scope)
 }
 
@@ -90,6 +89,8 @@ class DeviceTaintEvictionController {
   readonly #pendingEvictions = new Map<string, readonly string[]>()
   /** The number of evicted pods, by rule name. */
   readonly #evictedCounts = new Map<string, number>()
+  /** The pods that have been deleted. The cache may not show that yet. */
+  readonly #evictedUids = new Set<string>()
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
@@ -99,7 +100,12 @@ class DeviceTaintEvictionController {
       filter: pod => podClaimsOf(pod).length > 0,
       reconcile: pod => this.#reconcile(pod)
     })
-    this.#pods.informer.addHandler({ delete: ({ metadata }) => this.#setPending(objectKey(metadata), undefined) })
+    this.#pods.informer.addHandler({
+      delete: ({ metadata }) => {
+        this.#evictedUids.delete(metadata.uid ?? '')
+        this.#setPending(objectKey(metadata), undefined)
+      }
+    })
     const enqueueConsumers = ({ metadata, status }: ResourceClaim): void => {
       for (const { name } of status?.reservedFor ?? []) this.#pods.requeue(`${metadata.namespace}/${name}`)
     }
@@ -171,6 +177,7 @@ class DeviceTaintEvictionController {
     const delayMs =
       Math.min(...driverEvictionTimes, ...rules.map(rule => ruleEvictionTimeMs(rule, devices))) - ctx.clusterMs
     const { uid = '', deletionTimestamp } = pod.metadata
+    if (this.#evictedUids.has(uid) && !deletionTimestamp) return 'done'
     if (delayMs === Infinity && this.#pendingEvictions.has(key) && !deletionTimestamp)
       this.#recorder.event(pod, 'Normal', eventReason, 'Cancelling deletion')
     const ruleNames = rules.map(({ metadata }) => metadata.name ?? '')
@@ -191,6 +198,7 @@ class DeviceTaintEvictionController {
       why,
       client.delete(resources.pods, pod.metadata, { preconditions: { uid } })
     )
+    if (deleted.ok && this.#pods.store.get(key)?.metadata.uid === uid) this.#evictedUids.add(uid)
     for (const name of deleted.ok ? ruleNames : [])
       if (this.#rules?.store.get(name)) this.#evictedCounts.set(name, (this.#evictedCounts.get(name) ?? 0) + 1)
     return doneOrRetry(deleted)

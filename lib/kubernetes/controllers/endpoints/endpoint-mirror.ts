@@ -37,10 +37,7 @@ const allowsMirroring = ({ metadata }: ApiObject): boolean =>
 export const endpointMirrorController: ControllerDefinition = {
   name: 'endpointslicemirroring-controller',
   queueName: 'endpoint_slice_mirroring',
-  startTriggers: [
-    { resource: resources.endpoints, filter: (endpoints, deleted) => !deleted && shouldMirror(endpoints) }
-  ],
-  alsoStarts: [],
+  startTriggers: [{ resource: resources.endpoints, filter: shouldMirror }],
   startsOnFailover: true,
   start: scope => new EndpointMirrorController(scope)
 }
@@ -51,6 +48,7 @@ class EndpointMirrorController {
   readonly #endpoints
   readonly #services
   readonly #slices
+  readonly #expectations
   readonly #client
 
   constructor(scope: ControllerScope) {
@@ -66,6 +64,7 @@ class EndpointMirrorController {
     this.#services = scope.informer({ resource: resources.services })
     this.#slices = scope.informer({ resource: resources.endpointSlices, indexers: { service: indexSliceByService } })
     this.#client = scope.client
+    this.#expectations = scope.expectations()
     this.#endpoints.addHandler(handler)
     this.#services.addHandler(handler)
     const sliceChanged = (slice: EndpointSlice): void => {
@@ -75,6 +74,8 @@ class EndpointMirrorController {
   }
 
   *#reconcile(key: string): Flow<ReconcileResult> {
+    if (!this.#expectations.areMet(key)) return 'retry'
+    const client = this.#client.expecting(this.#expectations.of(key))
     const existing = this.#slices.store
       .byIndex('service', key)
       .filter(({ metadata }) => metadata.labels?.[managedByLabel] === mirrorManager)
@@ -82,7 +83,7 @@ class EndpointMirrorController {
     const service = this.#services.store.get(key)
     const hasSelectorlessService = service !== undefined && Object.keys(service.spec.selector ?? {}).length === 0
     if (endpoints === undefined || isBeingDeleted(endpoints) || !hasSelectorlessService || !shouldMirror(endpoints)) {
-      return (yield* removeSlices(this.#client, existing)).length === 0 ? 'done' : 'retry'
+      return (yield* removeSlices(client, existing)).length === 0 ? 'done' : 'retry'
     }
     let succeeded = true
     for (const type of ['IPv4', 'IPv6'] as const) {
@@ -93,8 +94,7 @@ class EndpointMirrorController {
         groups.length === 0
           ? { create: [], update: [], remove: slices }
           : planSlices(groups, slices, endpointsPerSliceMax)
-      if ((yield* writeSlices(this.#client, plan, slices, type, sliceMetadataOf(endpoints))).length > 0)
-        succeeded = false
+      if ((yield* writeSlices(client, plan, slices, type, sliceMetadataOf(endpoints))).length > 0) succeeded = false
     }
     return succeeded ? 'done' : 'retry'
   }

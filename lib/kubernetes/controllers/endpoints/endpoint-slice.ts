@@ -60,7 +60,6 @@ export const endpointSliceController: ControllerDefinition = {
       filter: ({ metadata }) => metadata.labels?.[endpointsManagedByLabel] === endpointsManager
     }
   ],
-  alsoStarts: [],
   start: scope => new EndpointSliceController(scope)
 }
 
@@ -90,6 +89,8 @@ class EndpointSliceController {
   readonly #nodes
   readonly #sliceQueue
   readonly #endpointsQueue
+  readonly #sliceExpectations
+  readonly #endpointsExpectations
   readonly #recorder
   /** Upstream has a controller of its own for Endpoints. */
   readonly #endpointsClient
@@ -109,6 +110,8 @@ class EndpointSliceController {
     this.#recorder = scope.recorder('endpoint-slice-controller')
     this.#endpointsClient = scope.client.withOwnRateLimit()
     this.#endpointsRecorder = scope.recorder('endpoint-controller', this.#endpointsClient)
+    this.#sliceExpectations = scope.expectations()
+    this.#endpointsExpectations = scope.expectations()
     const { options } = scope
     this.#sliceQueue = scope.loop({
       workers: options.concurrentServiceEndpointSyncs,
@@ -138,6 +141,7 @@ class EndpointSliceController {
     this.#pods.addHandler({
       add: pod => this.#podChanged(pod),
       update: (old, pod) => {
+        if (old === pod) return
         this.#podChanged(pod)
         if (!semanticEqual(old.metadata.labels, pod.metadata.labels)) this.#podChanged(old)
       },
@@ -225,6 +229,7 @@ class EndpointSliceController {
       this.#scope.holds.set(service, isManagedByApiServer(service) ? undefined : holdOfUnmanaged(service))
       return 'done'
     }
+    if (!this.#sliceExpectations.areMet(key)) return 'retry'
     const managedSlices = this.#slices.store
       .byIndex('service', key)
       .filter(({ metadata }) => metadata.labels?.[managedByLabel] === sliceManager)
@@ -238,7 +243,7 @@ class EndpointSliceController {
       ...this.#sliceMetadataOf(service),
       triggerTime: this.#sliceTriggerTimes.computeTriggerTime(service, pods)
     }
-    const { client } = this.#scope
+    const client = this.#scope.client.expecting(this.#sliceExpectations.of(key))
     const errors: string[] = []
     const nodeOf = (name: string) => this.#nodes.store.get(name)
     const allGroups: EndpointGroup[] = []
@@ -361,6 +366,7 @@ class EndpointSliceController {
     this.#deletionRevisions.delete(key)
     const pods = service === undefined ? undefined : this.#selectPods(service)
     if (service === undefined || pods === undefined) return 'done'
+    if (!this.#endpointsExpectations.areMet(key)) return 'retry'
     const { metadata, ...rest } = this.#buildEndpoints(service, pods, existing)
     const annotations = withTriggerTime(
       metadata.annotations,
@@ -377,7 +383,9 @@ class EndpointSliceController {
     const desired = { ...rest, metadata: { ...metadata, annotations } }
     const result = yield* existing === undefined
       ? client.create(resources.endpoints, desired)
-      : client.update(resources.endpoints, desired, { responseFields: [] })
+      : client
+          .expecting(this.#endpointsExpectations.of(key))
+          .update(resources.endpoints, desired, { responseFields: [] })
     if (result.ok || isNamespaceTerminating(result.error)) return 'done'
     const [reason, action] =
       existing === undefined

@@ -1,8 +1,7 @@
 // The garbage collector deletes objects whose owners are all gone. It also implements foreground deletion and
 // orphaning.
 //
-// For every kind that the API serves, it watches all deletions and the objects that have owner references or
-// finalizers. It reads other owners from the API server on demand.
+// It has an informer for every kind that the API serves.
 //
 // It never deletes an object based on a cache alone. An owner counts as gone only after its deletion was observed, or
 // after a live read returned NotFound or a different UID. That result applies only to references with the same kind,
@@ -11,17 +10,10 @@
 //
 // A kind that cannot be read delays only its own objects and their dependents. The exception is orphaning and
 // foreground deletion, which wait briefly for newly discovered kinds to be listed because those may include dependents.
-// Also, as upstream, a new leader collects nothing until it has listed every kind, or has waited for 30 s.
+// Also, as upstream, a new collector collects nothing until it has listed every kind, or has waited for 30 s.
 
 import { delay, type Flow, type FlowHandle } from '../../../runtime/actor/index.js'
-import {
-  type EventRecorder,
-  groupResource,
-  type Informer,
-  type ObjectName,
-  type Resource,
-  resources
-} from '../../client/index.js'
+import { type EventRecorder, groupResource, type Informer, type ObjectName, type Resource } from '../../client/index.js'
 import { type ApiObject, apiVersionOf, type OwnerReference, semanticEqual } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { discover, isCollectable, isNoLongerServed } from '../discovery.js'
@@ -39,52 +31,16 @@ import {
   foregroundFinalizer,
   type GraphNode,
   OwnerGraph,
-  type OwnerRecord,
   type OwnerState,
   type OwnerVerdict,
   orphanFinalizer,
   referenceMatchesOwner
 } from './owner-graph.js'
 
-/**
- * Returns whether the object is a reason to start the collector. Normally any object with an owner is. Leases are an
- * exception, because every node owns one. The deletion of a node starts the collector instead.
- */
-const needsCollector = ({ kind, metadata }: ApiObject, deleted: boolean): boolean => {
-  if (deleted) return kind === 'Node'
-  if (metadata.finalizers?.some(name => name === foregroundFinalizer || name === orphanFinalizer) === true) return true
-  return kind !== 'Lease' && (metadata.ownerReferences ?? []).length > 0
-}
-
-/**
- * Returns whether any object references an owner that is not among `objects`. That owner may be gone, may never have
- * existed, or may not be watched yet because it has no owner references or finalizers of its own.
- */
-function hasUnknownOwner(objects: Iterable<ApiObject>): boolean {
-  const existingUids = new Set<string>()
-  const ownerUids = new Set<string>()
-  for (const { metadata } of objects) {
-    existingUids.add(metadata.uid ?? '')
-    for (const { uid } of metadata.ownerReferences ?? []) ownerUids.add(uid)
-  }
-  return !ownerUids.isSubsetOf(existingUids)
-}
-
 export const garbageCollector: ControllerDefinition = {
   name: 'garbage-collector',
   serviceAccount: 'generic-garbage-collector',
   queueName: 'garbage_collector_attempt_to_delete',
-  startTriggers: [
-    // These kinds own most objects, so their deletions are watched from the start.
-    { resource: resources.deployments, filter: needsCollector },
-    { resource: resources.replicaSets, filter: needsCollector },
-    { resource: resources.services, filter: needsCollector },
-    { resource: resources.nodes, filter: needsCollector },
-    { resource: 'discovered', filter: needsCollector }
-  ],
-  alsoStarts: [],
-  startDelayMs: 3_000,
-  isUrgent: hasUnknownOwner,
   rateFactors: { qps: 2, burst: 1 }, // A deletion takes two requests.
   start: scope => new GarbageCollector(scope)
 }
@@ -113,7 +69,7 @@ class GarbageCollector {
   readonly #recorder: EventRecorder
   readonly #queue
   readonly #discoveryQueue
-  /** This is set while a new leader waits for its first lists. `keys` is the work that has come up meanwhile. */
+  /** This is set while the collector waits for its first lists. `keys` is the work that has come up meanwhile. */
   #initialSync: { readonly timeout: FlowHandle; readonly keys: Set<string> } | undefined
 
   constructor(scope: ControllerScope) {
@@ -125,7 +81,7 @@ class GarbageCollector {
       objectOf: uid => this.#objectOf(uid),
       reconcile: key => this.#reconcile(key)
     })
-    this.#startInitialSync()
+    this.#initialSync = { timeout: scope.ctx.run(this.#endInitialSyncAfter(initialSyncTimeoutMs)), keys: new Set() }
     this.#discoveryQueue.add('')
   }
 
@@ -144,19 +100,6 @@ class GarbageCollector {
   }
 
   // The initial sync ---------------------------------------------------------------------------------
-
-  /**
-   * Upstream's collector starts with its manager, and this one when it is needed. So the time counts from the takeover.
-   * The first leader of a cluster does not wait, because no kind was broken yet when it started.
-   */
-  #startInitialSync(): void {
-    const { ctx, options } = this.#scope
-    if (options.isFailover !== true) return
-    const ledMs = Math.max(0, ctx.clusterMs - (options.leadingSinceMs ?? 0))
-    if (ledMs >= initialSyncTimeoutMs) return
-    const timeout = ctx.run(this.#endInitialSyncAfter(initialSyncTimeoutMs - ledMs))
-    this.#initialSync = { timeout, keys: new Set() }
-  }
 
   *#endInitialSyncAfter(delayMs: number): Flow<void> {
     yield* delay(delayMs)
@@ -191,7 +134,6 @@ class GarbageCollector {
       this.#informers.delete(name)
       this.#unsyncedInformers.delete(informer)
       for (const object of informer.store.values()) this.#enqueueWork(this.#graph.remove(object.metadata.uid ?? ''))
-      this.#enqueueWork(this.#graph.invalidateResource(name))
     }
     for (const [name, resource] of served) if (!this.#informers.has(name)) this.#watchResource(name, resource)
     this.#endInitialSyncIfListed()
@@ -200,8 +142,7 @@ class GarbageCollector {
   }
 
   #watchResource(name: string, resource: Resource): void {
-    const isCrd = resource.group === crdGroup // All CRDs are watched, because each one adds a kind.
-    const informer = this.#scope.optionalInformer({ resource, metadataOnly: true, gcRelevantOnly: !isCrd })
+    const informer = this.#scope.optionalInformer({ resource })
     this.#unsyncedInformers.set(informer, this.#scope.ctx.nowMs)
     this.#informers.set(name, informer)
     informer.addHandler({
@@ -210,8 +151,7 @@ class GarbageCollector {
       delete: ({ metadata: { uid = '', name: objectName = '', namespace } }, isDeletionObserved) => {
         const owner = { apiVersion: apiVersionOf(resource), kind: resource.kind, name: objectName, uid }
         this.#enqueueWork(this.#graph.remove(uid, isDeletionObserved ? identityOf(owner, namespace) : undefined))
-      },
-      listed: () => this.#enqueueWork(this.#graph.invalidateResource(name))
+      }
     })
     informer.whenSynced(() => this.#endInitialSyncIfListed())
     const endHold = ({ metadata }: ApiObject): void => this.#scope.holds.set(objectOf(resource, metadata), undefined)
@@ -219,7 +159,7 @@ class GarbageCollector {
       update: (old, object) => (deletesDependents(old) && !deletesDependents(object) ? endHold(object) : undefined),
       delete: object => (object.metadata.deletionTimestamp === undefined ? undefined : endHold(object))
     })
-    if (!isCrd) return
+    if (resource.group !== crdGroup) return
     const scheduleDiscovery = (): void => this.#discoveryQueue.addAfter('', 100, 'monotonic')
     informer.addHandler({
       add: (_, initial) => (initial ? undefined : scheduleDiscovery()),
@@ -267,7 +207,7 @@ class GarbageCollector {
   *#attemptToDelete(uid: string): Flow<ReconcileResult> {
     const node = this.#graph.get(uid)
     if (node === undefined || (node.beingDeleted && !node.deletesDependents)) return 'done'
-    if (node.deletesDependents ? this.#requeueIfListsPending(uid) : yield* this.#hasOnlyLiveOwners(node)) return 'done'
+    if (node.deletesDependents ? this.#requeueIfListsPending(uid) : this.#hasOnlyLiveOwners(node)) return 'done'
     const live = yield* this.#readLive(node)
     if (live === 'unknown') return 'retry'
     if (live === 'gone') return 'done'
@@ -307,17 +247,11 @@ class GarbageCollector {
    * Returns whether every owner is in the graph, matches its reference, and is not being deleted in the foreground. A
    * stale result is harmless, because the owner's delete event will trigger another check.
    */
-  *#hasOnlyLiveOwners(node: GraphNode): Flow<boolean> {
-    for (const reference of node.owners) {
-      if (
-        this.#graph.get(reference.uid) === undefined &&
-        (yield* this.#getOwnerState(reference, node.namespace)) !== 'solid'
-      )
-        return false
+  #hasOnlyLiveOwners(node: GraphNode): boolean {
+    return node.owners.every(reference => {
       const owner = this.#graph.get(reference.uid)
-      if (owner === undefined || owner.deletesDependents || !referenceMatchesOwner(reference, node, owner)) return false
-    }
-    return true
+      return owner !== undefined && !owner.deletesDependents && referenceMatchesOwner(reference, node, owner)
+    })
   }
 
   /**
@@ -437,7 +371,7 @@ class GarbageCollector {
   *#getOwnerState(
     owner: OwnerReference,
     namespace: string | undefined,
-    ownersRead?: Map<string, ApiObject>
+    ownersRead: Map<string, ApiObject>
   ): Flow<OwnerState | 'unknown' | 'impossible'> {
     const ownerRecord = this.#graph.ownerRecordOf(owner.uid)
     // An owner that is recorded as absent counts as gone, even if its kind is no longer served.
@@ -455,38 +389,12 @@ class GarbageCollector {
     if (found === 'unknown') return 'unknown'
     if (found === 'gone' || found.metadata.uid !== owner.uid) {
       if (found !== 'gone' && ownerRecord !== undefined) ownerRecord.hasNamesake = true
-      // Search the other namespaces first. Once the owner is recorded as absent, other workers delete its dependents
-      // without recording a warning event.
-      if (ownerRecord !== undefined && resource.namespaced)
-        yield* this.#searchOtherNamespaces(owner, resource, ownerRecord)
-      const latest = this.#graph.ownerRecordOf(owner.uid)
-      // A relist happened during the search and invalidated its result.
-      if (latest !== ownerRecord && latest?.isOwnerDeleted === false) return 'unknown'
       ownerRecord?.absentIdentities.add(identityOf(owner, objectName.namespace))
       return 'gone'
     }
-    ownersRead?.set(owner.uid, found)
+    ownersRead.set(owner.uid, found)
     const { deletionTimestamp, finalizers } = found.metadata
-    if (deletionTimestamp !== undefined && finalizers?.includes(foregroundFinalizer) === true) return 'waiting'
-    if (ownerRecord !== undefined && this.#informers.has(groupResource(resource)))
-      this.#enqueueWork(this.#graph.addLiveOwner(found, resource, ownerRecord))
-    return 'solid'
-  }
-
-  /**
-   * Searches all namespaces for an owner that is missing from its dependent's namespace. If the owner is found, its
-   * dependents get a warning event.
-   */
-  *#searchOtherNamespaces({ uid, name }: OwnerReference, resource: Resource, ownerRecord: OwnerRecord): Flow<void> {
-    if (
-      ownerRecord.isOwnerDeleted ||
-      this.#graph.ownerRecordOf(uid) !== ownerRecord ||
-      this.#graph.get(uid) !== undefined
-    )
-      return
-    const sameName = yield* this.#scope.client.list(resource, { fieldSelector: `metadata.name=${name}`, heads: true })
-    const owner = sameName.ok ? sameName.value.items.find(({ metadata }) => metadata.uid === uid) : undefined
-    if (owner !== undefined) this.#enqueueWork(this.#graph.addLiveOwner(owner, resource, ownerRecord))
+    return deletionTimestamp !== undefined && finalizers?.includes(foregroundFinalizer) === true ? 'waiting' : 'solid'
   }
 }
 

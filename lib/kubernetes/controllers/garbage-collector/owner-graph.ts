@@ -7,16 +7,8 @@
 // - `orphan` lists owners whose dependents must be orphaned.
 //
 // The graph may be stale, so the collector verifies each deletion with a live read.
-//
-// The informers report all deletions, but otherwise only objects with owner references or finalizers. Any other owner
-// enters the graph when a live read finds it (like upstream's virtual nodes), or when its informer reports that it lost
-// those references and finalizers. It stays in the graph while it has dependents.
-//
-// Every owner in the graph either exists or has a delete event still to come. To guarantee this, `addLiveOwner` ignores
-// a read that a delete event has overtaken, and `invalidateResource` drops the owners whose deletion a relist may have
-// hidden.
 
-import { groupResource, type Resource } from '../../client/index.js'
+import type { Resource } from '../../client/index.js'
 import { type ApiObject, apiVersionOf, type OwnerReference } from '../../object/index.js'
 
 export const foregroundFinalizer = 'foregroundDeletion'
@@ -51,10 +43,7 @@ export interface CollectorWork {
 
 const noWork: CollectorWork = { examine: [], orphan: [], crossNamespace: [] }
 
-/**
- * Tracks all dependents that reference the same owner UID. The record is replaced with a new object whenever the
- * information about the owner becomes invalid, which lets a live read detect that its result is stale.
- */
+/** Tracks all dependents that reference the same owner UID. */
 export interface OwnerRecord {
   readonly dependents: Set<string> // The UIDs of the dependents.
   /**
@@ -63,7 +52,7 @@ export interface OwnerRecord {
    */
   readonly absentIdentities: Set<string>
   /** Whether the owner's deletion was observed. */
-  readonly isOwnerDeleted: boolean
+  isOwnerDeleted: boolean
   /** Set if a live read found an object with the owner's name and another UID. */
   hasNamesake?: true
 }
@@ -101,7 +90,7 @@ export class OwnerGraph {
   observe(object: ApiObject, resource: Resource): CollectorWork {
     const node = toGraphNode(object, resource)
     const old = this.#nodes.get(node.uid)
-    if (old === undefined ? isLiveRoot(node) && !this.#ownerRecords.has(node.uid) : isSameNode(old, node)) return noWork
+    if (old !== undefined && isSameNode(old, node)) return noWork
     this.#nodes.set(node.uid, node)
     const examine = new Set<string>()
     const crossNamespace: CrossNamespaceReference[] = []
@@ -132,65 +121,17 @@ export class OwnerGraph {
       for (const dependent of this.#ownerRecords.get(node.uid)?.dependents ?? []) examine.add(dependent)
       examine.add(node.uid)
     }
-    this.#pruneIfIsolated(node.uid)
     return { examine: [...examine], orphan, crossNamespace }
   }
 
-  /**
-   * Adds an owner that a live read found. `ownerRecord` is the owner's record from before the read. If it has been
-   * replaced since, the read is stale and is ignored.
-   */
-  addLiveOwner({ metadata }: ApiObject, resource: Resource, ownerRecord: OwnerRecord): CollectorWork {
-    const { uid = '', name = '', namespace } = metadata
-    if (this.#ownerRecords.get(uid) !== ownerRecord || this.#nodes.has(uid)) return noWork
-    // The owner's own references and deletion state are left empty, because only its informer may set them.
-    const owner = {
-      uid,
-      resource,
-      namespace,
-      name,
-      owners: noOwners,
-      beingDeleted: false,
-      deletesDependents: false,
-      orphansDependents: false
-    }
-    this.#nodes.set(uid, owner)
-    const examine = new Set<string>()
-    const crossNamespace: CrossNamespaceReference[] = []
-    this.#checkExistingDependents(owner, examine, crossNamespace)
-    return { examine: [...examine], orphan: [], crossNamespace }
-  }
-
-  /**
-   * Called when a resource is relisted or no longer watched. Drops its owners that the informer does not track, because
-   * they may have been deleted without an event.
-   */
-  invalidateResource(name: string): CollectorWork {
-    const examine = new Set<string>()
-    for (const [uid, ownerRecord] of this.#ownerRecords) {
-      const owner = this.#nodes.get(uid)
-      if (owner !== undefined && (!isLiveRoot(owner) || groupResource(owner.resource) !== name)) continue
-      this.#nodes.delete(uid)
-      this.#ownerRecords.set(uid, { ...ownerRecord })
-      for (const dependent of ownerRecord.dependents) examine.add(dependent)
-    }
-    return { examine: [...examine], orphan: [], crossNamespace: [] }
-  }
-
-  /**
-   * Removes an object from the graph. `identity` is passed if its deletion was observed. Otherwise the object may still
-   * exist, and may only have lost its owner references and finalizers.
-   */
+  /** Removes an object from the graph. `identity` is passed if its deletion was observed. */
   remove(uid: string, identity?: string): CollectorWork {
     const node = this.#nodes.get(uid)
     const ownerRecord = this.#ownerRecords.get(uid)
     this.#nodes.delete(uid)
-    if (ownerRecord !== undefined) {
-      if (identity !== undefined) ownerRecord.absentIdentities.add(identity)
-      this.#ownerRecords.set(uid, {
-        ...ownerRecord,
-        isOwnerDeleted: ownerRecord.isOwnerDeleted || identity !== undefined
-      })
+    if (ownerRecord !== undefined && identity !== undefined) {
+      ownerRecord.absentIdentities.add(identity)
+      ownerRecord.isOwnerDeleted = true
     }
     const examine = new Set<string>(ownerRecord?.dependents)
     for (const owner of node?.owners ?? noOwners) {
@@ -215,13 +156,6 @@ export class OwnerGraph {
     const ownerRecord = this.#ownerRecords.get(owner)
     if (ownerRecord?.dependents.delete(dependent) !== true || ownerRecord.dependents.size > 0) return
     this.#ownerRecords.delete(owner)
-    this.#pruneIfIsolated(owner)
-  }
-
-  /** Removes an object from the graph if it has neither owners nor dependents, unless it is being deleted. */
-  #pruneIfIsolated(uid: string): void {
-    const node = this.#nodes.get(uid)
-    if (node !== undefined && isLiveRoot(node) && !this.#ownerRecords.has(uid)) this.#nodes.delete(uid)
   }
 }
 
@@ -241,11 +175,6 @@ function toGraphNode({ metadata }: ApiObject, resource: Resource): GraphNode {
 }
 
 const noOwners: readonly OwnerReference[] = []
-
-/**
- * Returns whether the object has no owners and is not being deleted. Such an object matters only as an owner of others.
- */
-const isLiveRoot = ({ owners, beingDeleted }: GraphNode): boolean => owners.length === 0 && !beingDeleted
 
 /**
  * Returns whether two versions of an object are equivalent for the graph. Names and namespaces are not compared,

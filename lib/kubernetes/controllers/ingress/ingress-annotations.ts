@@ -2,6 +2,7 @@
 
 import type { SocketAddress } from '../../../io/sockets/index.js'
 import { getOwn } from '../../../runtime/std/index.js'
+import type { Lister } from '../../client/index.js'
 import type { Ingress, Secret } from '../../kinds/index.js'
 import type { Canary, RouteOptions } from '../../network/index.js'
 
@@ -53,7 +54,7 @@ export const unsupportedAnnotations = (ingress: Ingress): readonly string[] =>
 
 export const isCanary = (ingress: Ingress): boolean => nginxAnnotationsOf(ingress).canary === 'true'
 
-export function routeOptionsOf(ingress: Ingress, secrets: ReadonlyMap<string, Secret>): RouteOptions | undefined {
+export function routeOptionsOf(ingress: Ingress, secrets: Pick<Lister<Secret>, 'get'>): RouteOptions | undefined {
   const annotations = nginxAnnotationsOf(ingress)
   const parseRanges = (name: string): readonly string[] | undefined =>
     getOwn(annotations, name)

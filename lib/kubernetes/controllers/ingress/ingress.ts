@@ -13,20 +13,12 @@ import { semanticEqual } from '../../object/index.js'
 import { events, rule } from '../../roles/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { unsupportedAnnotations } from './ingress-annotations.js'
-import { IngressSecrets } from './ingress-secrets.js'
 import { buildRoutes, indexByKey, isIngressServed } from './routes.js'
 
 export const ingressController: ControllerDefinition = {
   name: 'ingress-controller',
-  extraRules: [
-    rule('list watch', 'networking.k8s.io', 'ingresses ingressclasses'),
-    rule('update', 'networking.k8s.io', 'ingresses/status'),
-    rule('list watch', 'core', 'services secrets'),
-    rule('list watch', 'discovery.k8s.io', 'endpointslices'),
-    events
-  ],
+  extraRules: [rule('update', 'networking.k8s.io', 'ingresses/status'), events],
   startTriggers: [{ resource: resources.ingresses }],
-  alsoStarts: [],
   startsOnFailover: true,
   runsInEveryProcess: true,
   start: scope => new IngressController(scope)
@@ -59,12 +51,12 @@ class IngressController {
     this.#classes = scope.informer({ resource: resources.ingressClasses })
     this.#services = scope.informer({ resource: resources.services })
     this.#slices = scope.informer({ resource: resources.endpointSlices })
-    this.#secrets = new IngressSecrets(scope)
+    this.#secrets = scope.informer({ resource: resources.secrets })
     this.#ingresses.addHandler(handler)
     this.#classes.addHandler(handler)
     this.#services.addHandler(handler)
     this.#slices.addHandler(handler)
-    this.#secrets.informer.addHandler(handler)
+    this.#secrets.addHandler(handler)
   }
 
   *#syncRoutes(): Flow<ReconcileResult> {
@@ -72,15 +64,13 @@ class IngressController {
     const [balancerPrefix] = balancerPrefixes
     if (fabric === undefined || balancerPrefix === undefined) return 'done'
     const ingresses = [...this.#ingresses.store.values()]
-    const secrets = yield* this.#secrets.loadReferenced(ingresses)
-    if (secrets === undefined) return 'retry'
     const classes = [...this.#classes.store.values()]
     const routes = buildRoutes({
       ingresses,
       classes,
       services: indexByKey(this.#services.store.values()),
       slices: this.#slices.store.values(),
-      secrets
+      secrets: this.#secrets.store
     })
     const address = ingressAddressIn(balancerPrefix)
     const reply = yield* ask(fabric, fabricTimeoutMs, 'route', { address, ...routes })

@@ -4,6 +4,7 @@
 // because the real ingress-nginx controller cannot run here.
 
 import type { Destination } from '../../../io/sockets/index.js'
+import type { Lister } from '../../client/index.js'
 import type { EndpointSlice, Ingress, IngressClass, Secret, Service } from '../../kinds/index.js'
 import type { Canary, RoutedCertificate, RoutedHost, RoutedPath, RouteOptions } from '../../network/index.js'
 import { endpointAt } from '../../network/index.js'
@@ -16,7 +17,7 @@ export interface IngressInputs {
   readonly classes: Iterable<IngressClass>
   readonly services: ReadonlyMap<string, Service> // Keyed by `namespace/name`.
   readonly slices: Iterable<EndpointSlice>
-  readonly secrets: ReadonlyMap<string, Secret>
+  readonly secrets: Pick<Lister<Secret>, 'get'>
 }
 
 export const routerClass = 'kabuki.dev/ingress'
@@ -116,7 +117,7 @@ function canariesOf(
   return canaries
 }
 
-function certificatesOf({ metadata, spec }: Ingress, secrets: ReadonlyMap<string, Secret>): RoutedCertificate[] {
+function certificatesOf({ metadata, spec }: Ingress, secrets: Pick<Lister<Secret>, 'get'>): RoutedCertificate[] {
   return (spec.tls ?? []).flatMap(({ hosts = [], secretName }) => {
     const data = secrets.get(`${metadata.namespace}/${secretName}`)?.data
     const [certPem, keyPem] = [data?.['tls.crt'], data?.['tls.key']].map(text =>

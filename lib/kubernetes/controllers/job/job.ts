@@ -19,6 +19,7 @@ import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../
 import { applyAdoptionPlan, planAdoption } from '../pods/adoption.js'
 import { OwnedPods } from '../pods/owned-pods.js'
 import { PodControl, type PodControlFailure } from '../pods/pod-control.js'
+import { PodExpectations } from '../pods/pod-expectations.js'
 import { holdOfFailure } from '../pods/pod-holds.js'
 import { isPodReady } from '../pods/pod-status-predicates.js'
 import { VacancyTracker } from '../pods/pod-vacancies.js'
@@ -53,9 +54,8 @@ export const jobController: ControllerDefinition = {
   // the Job was deleted long ago.
   startTriggers: [
     { resource: resources.jobs },
-    { resource: resources.pods, filter: pod => hasTrackingFinalizer(pod as Pod), initialListOnly: true }
+    { resource: resources.pods, filter: pod => hasTrackingFinalizer(pod as Pod) }
   ],
-  alsoStarts: [],
   start: scope => new JobController(scope)
 }
 
@@ -77,6 +77,9 @@ class JobController {
   readonly #scope: ControllerScope
   readonly #recorder: EventRecorder
   readonly #backoffRecords = new Map<string, BackoffRecord>()
+  /** The UIDs of the pods that have lost their finalizer, although the informer still shows it. */
+  readonly #releasedPods = new Set<string>()
+  readonly #expectations
   readonly #podControl
   readonly #queue
   readonly #orphanQueue
@@ -87,8 +90,10 @@ class JobController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('job-controller')
-    this.#podControl = new PodControl(scope, this.#recorder)
     const { concurrentJobSyncs: workers, jobBatchMs } = scope.options
+    const enqueueBatched = (key: string): void => this.#queue.addAwaited(key, jobBatchMs)
+    this.#expectations = new PodExpectations(scope, 'StaleControllerConsistencyJob', enqueueBatched)
+    this.#podControl = new PodControl(scope, this.#recorder, this.#expectations)
     this.#queue = scope.loop({
       ...retryLimits,
       workers,
@@ -101,7 +106,7 @@ class JobController {
       kind: 'Job',
       owners: this.#jobs,
       selects: ({ spec }, pod) => matchesLabels(selectorOf(spec.selector ?? {}), pod.metadata.labels),
-      queue: { add: key => this.#queue.addAwaited(key, jobBatchMs) }
+      queue: { add: enqueueBatched }
     })
     const jobOf = (pod: Pod): Job | undefined =>
       this.#jobs.store.get(`${pod.metadata.namespace}/${controllerOf(pod)?.name}`)
@@ -111,6 +116,10 @@ class JobController {
       if (this.#isOrphan(pod)) this.#orphanQueue.add(objectKey(pod.metadata))
     }
     this.#pods.informer.addHandler({ add: enqueueIfOrphan, update: (_, pod) => enqueueIfOrphan(pod) })
+    this.#pods.informer.addHandler({
+      update: (_, pod) => (hasTrackingFinalizer(pod) ? undefined : void this.#releasedPods.delete(uidOf(pod))),
+      delete: pod => void this.#releasedPods.delete(uidOf(pod))
+    })
     const onJobChange = (job: Job, delayMs = 0): void => {
       this.#queue.addAwaited(objectKey(job.metadata), delayMs)
       if (isJobFinished(job)) this.#enqueueOrphanPods(job)
@@ -150,7 +159,18 @@ class JobController {
     if (!hasTrackingFinalizer(pod)) return true
     const patch = { metadata: { uid: pod.metadata.uid, '$deleteFromPrimitiveList/finalizers': [trackingFinalizer] } }
     const result = yield* this.#scope.client.patch(resources.pods, pod.metadata, patch, { type: 'strategic' })
-    return result.ok || result.error.reason === 'NotFound'
+    if (!result.ok && result.error.reason !== 'NotFound') return false
+    const cached = this.#pods.informer.store.get(objectKey(pod.metadata))
+    if (cached !== undefined && uidOf(cached) === uidOf(pod) && hasTrackingFinalizer(cached))
+      this.#releasedPods.add(uidOf(pod))
+    return true
+  }
+
+  /** A pod that has been counted and released must not be counted again. */
+  #withoutRemovedFinalizer(pod: Pod): Pod {
+    if (!this.#releasedPods.has(uidOf(pod))) return pod
+    const finalizers = (pod.metadata.finalizers ?? []).filter(name => name !== trackingFinalizer)
+    return { ...pod, metadata: { ...pod.metadata, finalizers } }
   }
 
   // Reconciling -------------------------------------------------------------------------------------
@@ -166,8 +186,11 @@ class JobController {
       this.#scope.holds.set(cached, { text: `leaves {} to ${cached.spec.managedBy}, which its managedBy names` })
       return 'done'
     }
+    if (this.#expectations.isCacheStale(cached)) return 'retry'
+    const areExpectationsMet = this.#expectations.areMet(cached)
+    const claimable = this.#pods.claimable(cached).map(pod => this.#withoutRemovedFinalizer(pod))
     const jobWithSelector = { ...cached, spec: { ...cached.spec, selector: cached.spec.selector ?? {} } }
-    const plan = planAdoption(jobWithSelector, this.#pods.claimable(cached))
+    const plan = planAdoption(jobWithSelector, claimable)
     const pods = yield* applyAdoptionPlan(this.#scope, jobWithSelector, resources.jobs, resources.pods, plan, [
       trackingFinalizer
     ])
@@ -175,14 +198,14 @@ class JobController {
     const nowMs = this.#scope.ctx.clusterMs
     const startTime = cached.status?.startTime ?? (isSuspended(cached) ? undefined : formatTime(nowMs))
     const job = startTime === undefined ? cached : { ...cached, status: { ...cached.status, startTime } }
-    return yield* this.#sync(cached, buildJobSnapshot(job, pods))
+    return yield* this.#sync(cached, buildJobSnapshot(job, pods), areExpectationsMet)
   }
 
   /**
    * `stored` is the Job as the API server has it. The Job in `snapshot` may also have a `startTime` that has not been
    * written yet.
    */
-  *#sync(stored: Job, snapshot: JobSnapshot): Flow<ReconcileResult> {
+  *#sync(stored: Job, snapshot: JobSnapshot, areExpectationsMet: boolean): Flow<ReconcileResult> {
     const { ctx } = this.#scope
     const { job, active } = snapshot
     const key = objectKey(job.metadata)
@@ -199,9 +222,9 @@ class JobController {
     } else {
       const dueMs = activeDeadlineAtMs(job)
       if (dueMs < Number.POSITIVE_INFINITY) this.#scope.addPeriodic(this.#queue, key, dueMs - ctx.clusterMs, 'cluster')
-      const shouldManagePods = !isBeingDeleted(job)
+      const shouldManagePods = areExpectationsMet && !isBeingDeleted(job)
       if (shouldManagePods) podChanges = yield* this.#managePods(stored, snapshot, backoff)
-      else this.#scope.holds.set(job, undefined)
+      else if (isBeingDeleted(job)) this.#scope.holds.set(job, undefined)
       if (isComplete(snapshot, active.length + podChanges.created - podChanges.removed)) {
         finishedCondition = jobCondition(
           'SuccessCriteriaMet',
@@ -354,7 +377,7 @@ class JobController {
   *#updateStatus(job: Job, status: JobStatus): Flow<Job | undefined> {
     const next = withoutZeros(status)
     if (semanticEqual(next, job.status)) return job
-    const result = yield* this.#scope.client.updateStatus(resources.jobs, { ...job, status: next })
+    const result = yield* this.#expectations.statusClientOf(job).updateStatus(resources.jobs, { ...job, status: next })
     return result.ok ? result.value : undefined
   }
 }

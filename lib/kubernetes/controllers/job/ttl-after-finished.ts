@@ -16,7 +16,6 @@ export const ttlAfterFinishedController: ControllerDefinition = {
   name: 'ttl-after-finished-controller',
   queueName: 'ttl_jobs_to_delete',
   startTriggers: [{ resource: resources.jobs }],
-  alsoStarts: [],
   start: scope => new TtlAfterFinishedController(scope)
 }
 

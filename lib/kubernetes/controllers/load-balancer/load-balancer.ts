@@ -16,12 +16,13 @@ import {
   doneOrRetry,
   type ReconcileResult
 } from '../controller-framework.js'
-import { isManagedByApiServer } from '../endpoints/is-service-managed-by-apiserver.js'
+
+const isOrWasBalanced = ({ spec, status }: Service): boolean =>
+  spec.type === 'LoadBalancer' || status?.loadBalancer?.ingress !== undefined
 
 export const serviceController: ControllerDefinition = {
   name: 'service-controller',
-  startTriggers: [{ resource: resources.services, filter: service => !isManagedByApiServer(service) }],
-  alsoStarts: [],
+  startTriggers: [{ resource: resources.services, filter: isOrWasBalanced }],
   start: scope => new ServiceController(scope)
 }
 
@@ -83,7 +84,7 @@ class ServiceController {
   *#updateStatus(service: Service, ingress: NonNullable<LoadBalancerStatus['ingress']>): Flow<ReconcileResult> {
     const loadBalancer = ingress.length === 0 ? {} : { ingress }
     return doneOrRetry(
-      yield* this.#scope.client.updateStatus(resources.services, {
+      yield* this.#scope.cachingClient.updateStatus(resources.services, {
         ...service,
         status: { ...service.status, loadBalancer }
       })

@@ -23,12 +23,8 @@ import { type NamespaceContentReport, namespaceConditions, type RemainingObjects
 export const namespaceController: ControllerDefinition = {
   name: 'namespace-controller',
   startTriggers: [
-    {
-      resource: resources.namespaces,
-      filter: ({ metadata }, deleted) => !deleted && metadata.deletionTimestamp !== undefined
-    }
+    { resource: resources.namespaces, filter: ({ metadata }) => metadata.deletionTimestamp !== undefined }
   ],
-  alsoStarts: [],
   rateFactors: { qps: 20, burst: 100 },
   start: scope => new NamespaceController(scope)
 }

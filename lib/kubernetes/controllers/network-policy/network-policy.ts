@@ -5,19 +5,12 @@
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
-import { rule } from '../../roles/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { planNetworkPolicies } from './compile-firewall-rules.js'
 
 export const networkPolicyController: ControllerDefinition = {
   name: 'networkpolicy-controller',
-  extraRules: [
-    rule('list watch', 'networking.k8s.io', 'networkpolicies'),
-    rule('list watch', 'core', 'pods namespaces services'),
-    rule('list watch', 'discovery.k8s.io', 'endpointslices')
-  ],
   startTriggers: [{ resource: resources.networkPolicies }],
-  alsoStarts: [],
   startsOnFailover: true,
   runsInEveryProcess: true,
   start: scope => new NetworkPolicyController(scope)

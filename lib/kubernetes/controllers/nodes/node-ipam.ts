@@ -25,7 +25,7 @@ export function findFreePodCidr(nodes: Iterable<Node>, family: IpFamily, rangesM
 }
 
 export function startNodeIpam(scope: ControllerScope, nodes: Informer<Node>): void {
-  const client = scope.client.withOwnRateLimit()
+  const client = scope.cachingClient.withOwnRateLimit()
   const recorder = scope.recorder('cidrAllocator', client)
   const queue = scope.loop({
     workers: 1, // A single worker ensures that no two nodes get the same CIDR.

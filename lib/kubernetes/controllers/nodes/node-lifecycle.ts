@@ -10,7 +10,6 @@ import { type Attribution, type Flow, sleep } from '../../../runtime/actor/index
 import { type ApiResult, indexers, lastChangeOf, resources } from '../../client/index.js'
 import type { Node, Pod, Taint } from '../../kinds/index.js'
 import { findCondition, formatTime, parseTime, semanticEqual } from '../../object/index.js'
-import { rule } from '../../roles/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 import { isPodReady, isPodTerminal } from '../pods/pod-status-predicates.js'
 import {
@@ -39,15 +38,13 @@ import { TaintEvictionController } from './taint-eviction.js'
 export const nodeLifecycleController: ControllerDefinition = {
   name: 'node-lifecycle-controller',
   serviceAccount: 'node-controller',
-  extraRules: [rule('list watch', 'coordination.k8s.io', 'leases')],
   queueName: 'node_lifecycle_controller',
-  startTriggers: [{ resource: resources.nodes }],
-  alsoStarts: [],
   start: scope => new NodeLifecycleController(scope)
 }
 
 const leaseNamespace = 'kube-node-lease'
 const workers = 8
+const markRetry = { attemptsMax: 5, delayMs: 20 }
 /** Upstream adds NoExecute taints this often. If a health check takes longer, it uses the zones' earlier rates. */
 const taintPassMs = 100
 /** A busy computer can delay a check by seconds, which is no pause, however short the grace period is. */
@@ -108,7 +105,7 @@ class NodeLifecycleController {
     this.#recorder = scope.recorder('node-controller')
     this.#queue = scope.loop({ workers, reconcile: name => this.#reconcile(name) })
     this.#nodes = scope.informer({ resource: resources.nodes })
-    this.#leases = scope.informer({ resource: resources.leases, namespace: leaseNamespace })
+    this.#leases = scope.informer({ resource: resources.leases })
     this.#pods = scope.informer({ resource: resources.pods, indexers: { node: indexers.node } })
     this.#nodes.addHandler({
       add: ({ metadata }) => this.#queue.add(metadata.name ?? ''),
@@ -289,8 +286,20 @@ class NodeLifecycleController {
     return nowMs >= lastHeartbeat.seenMs + graceMs
   }
 
-  /** Sets the node's conditions to Unknown. Returns the updated node, or the original if nothing was written. */
+  /** Returns the updated node, or the original if nothing was written. As upstream, a failure is retried at once. */
   *#markNodeUnknown(node: Node): Flow<Node> {
+    for (let attempt = 1, latest = node; ; attempt++) {
+      const marked = yield* this.#writeUnknown(latest)
+      if (marked !== undefined || attempt === markRetry.attemptsMax) return marked ?? node
+      const live = yield* this.#scope.client.get(resources.nodes, node.metadata)
+      if (!live.ok || !this.#isHeartbeatOverdue(live.value, false)) return node
+      latest = live.value
+      yield* sleep('monotonic', markRetry.delayMs)
+    }
+  }
+
+  /** Sets the node's conditions to Unknown. Returns undefined if that write fails. */
+  *#writeUnknown(node: Node): Flow<Node | undefined> {
     const { ctx, client } = this.#scope
     const conditions = markConditionsUnknown(node, ctx.clusterMs)
     if (conditions === node.status?.conditions) return node
@@ -300,7 +309,7 @@ class NodeLifecycleController {
     const why = attributeUnreachable(node, this.#leases.store.get(`${leaseNamespace}/${name}`), silentMs, ctx.clusterMs)
     const unreachable = { ...node, status: { ...node.status, conditions: [...conditions] } }
     const result = yield* this.#scope.because(why, client.updateStatus(resources.nodes, unreachable))
-    return result.ok ? result.value : node // A failed write is retried in the next health check.
+    return result.ok ? result.value : undefined
   }
 
   /**

@@ -13,9 +13,7 @@ import { explainCollection } from './pod-gc-reasons.js'
 export const podGcController: ControllerDefinition = {
   name: 'pod-garbage-collector',
   queueName: 'orphaned_pods_nodes',
-  startTriggers: [{ resource: resources.pods }, { resource: resources.nodes, filter: (_, deleted) => deleted }],
-  alsoStarts: [],
-  startDelayMs: 10_000,
+  startTriggers: [{ resource: resources.pods }],
   start: scope => new PodGcController(scope)
 }
 

@@ -31,6 +31,7 @@ export class OwnedPods<T extends ApiObject> {
     this.informer.addHandler({
       add: pod => this.#enqueueOwners(pod),
       update: (old, pod) => {
+        if (old === pod) return
         if (controllerOf(old)?.uid !== controllerOf(pod)?.uid) this.#enqueueOwners(old)
         this.#enqueueOwners(pod)
       },

@@ -10,6 +10,7 @@ import type { Pod, PodTemplateSpec } from '../../kinds/index.js'
 import { type ApiObject, controllerReference, type ObjectMeta, objectKey } from '../../object/index.js'
 import type { ControllerScope } from '../controller-framework.js'
 import type { Failure, Why } from '../reasons.js'
+import type { PodExpectations } from './pod-expectations.js'
 
 export interface PodControlFailure extends Failure {
   readonly reason: 'FailedCreate' | 'FailedDelete'
@@ -29,8 +30,10 @@ export interface NewPod {
 export class PodControl {
   readonly #scope: ControllerScope
   readonly #recorder: EventRecorder
+  readonly #expectations: PodExpectations
 
-  constructor(scope: ControllerScope, recorder: EventRecorder) {
+  constructor(scope: ControllerScope, recorder: EventRecorder, expectations: PodExpectations) {
+    this.#expectations = expectations
     this.#scope = scope
     this.#recorder = recorder
   }
@@ -78,7 +81,8 @@ export class PodControl {
   }
 
   *#createOne(owner: ApiObject, pod: NewPod, why: Why): Flow<ApiError | undefined> {
-    const { ctx, client } = this.#scope
+    const { ctx } = this.#scope
+    const client = this.#expectations.podClientOf(owner)
     const result = yield* this.#scope.because(why, client.create(resources.pods, pod, { responseFields: [] }))
     if (result.ok) {
       this.#recorder.event(owner, 'Normal', 'SuccessfulCreate', `Created pod: ${result.value.metadata.name}`)
@@ -93,7 +97,8 @@ export class PodControl {
   }
 
   *#removeOne(owner: ApiObject, { metadata }: Pod, why: Why): Flow<ApiError | undefined> {
-    const deletion = this.#scope.client.delete(resources.pods, metadata, { preconditions: { uid: metadata.uid ?? '' } })
+    const client = this.#expectations.podClientOf(owner)
+    const deletion = client.delete(resources.pods, metadata, { preconditions: { uid: metadata.uid ?? '' } })
     const result = yield* this.#scope.because(why, deletion)
     if (result.ok) this.#recorder.event(owner, 'Normal', 'SuccessfulDelete', `Deleted pod: ${metadata.name}`)
     if (result.ok || result.error.reason === 'NotFound') return undefined

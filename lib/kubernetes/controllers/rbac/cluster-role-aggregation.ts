@@ -7,7 +7,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { ClusterRole, PolicyRule } from '../../kinds/index.js'
-import { type ApiObject, matchesLabels, selectorOf, semanticEqual } from '../../object/index.js'
+import { matchesLabels, selectorOf, semanticEqual } from '../../object/index.js'
 import {
   type ControllerDefinition,
   type ControllerScope,
@@ -18,16 +18,8 @@ import {
 export const clusterRoleAggregationController: ControllerDefinition = {
   name: 'clusterrole-aggregation-controller',
   queueName: 'ClusterRoleAggregator',
-  startTriggers: [
-    { resource: resources.clusterRoles, filter: (role, deleted, updated) => deleted || updated || !isDefaultRole(role) }
-  ],
-  alsoStarts: [],
-  startsOnFailover: true,
   start: scope => new ClusterRoleAggregation(scope)
 }
-
-const isDefaultRole = ({ metadata }: ApiObject): boolean =>
-  metadata.labels?.['kubernetes.io/bootstrapping'] === 'rbac-defaults'
 
 class ClusterRoleAggregation {
   readonly #scope: ControllerScope

@@ -17,8 +17,10 @@ import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../
 import { applyAdoptionPlan, planAdoption } from '../pods/adoption.js'
 import { OwnedPods } from '../pods/owned-pods.js'
 import { PodControl, type PodControlFailure, podFromTemplate } from '../pods/pod-control.js'
+import { PodExpectations } from '../pods/pod-expectations.js'
 import { isPodActive } from '../pods/pod-status-predicates.js'
 import { type Vacancies, VacancyTracker } from '../pods/pod-vacancies.js'
+import { writeStatus } from '../pods/write-status.js'
 import { PodCounter, type PodCounts } from './pod-counter.js'
 import { podsToCreate, podsToRemove, replicaSetStatus, selectsPod } from './replica-set-plan.js'
 import { describeSize, explainSurplus, holdOfReplicaSet, lastSyncedSize } from './replica-set-reasons.js'
@@ -26,7 +28,6 @@ import { describeSize, explainSurplus, holdOfReplicaSet, lastSyncedSize } from '
 export const replicaSetController: ControllerDefinition = {
   name: 'replicaset-controller',
   startTriggers: [{ resource: resources.replicaSets }],
-  alsoStarts: [],
   start: scope =>
     new ReplicasController(scope, {
       component: 'replicaset-controller',
@@ -40,7 +41,6 @@ export const replicationController: ControllerDefinition = {
   name: 'replication-controller',
   queueName: 'replicationmanager',
   startTriggers: [{ resource: resources.replicationControllers }],
-  alsoStarts: [],
   start: scope =>
     new ReplicasController(scope, {
       component: 'replication-controller',
@@ -60,6 +60,7 @@ interface KindAdapter<T extends ApiObject> {
 class ReplicasController<T extends ApiObject> {
   readonly #scope: ControllerScope
   readonly #adapter: KindAdapter<T>
+  readonly #expectations
   readonly #podControl
   readonly #owners
   readonly #pods
@@ -71,7 +72,9 @@ class ReplicasController<T extends ApiObject> {
     this.#scope = scope
     this.#adapter = adapter
     const { component, resource, toReplicaSet } = adapter
-    this.#podControl = new PodControl(scope, scope.recorder(component))
+    const gate = resource.kind === 'ReplicaSet' ? 'StaleControllerConsistencyReplicaSet' : undefined
+    this.#expectations = new PodExpectations(scope, gate, key => this.#queue.add(key))
+    this.#podControl = new PodControl(scope, scope.recorder(component), this.#expectations)
     this.#queue = scope.loop({
       workers: adapter.workers,
       objectOf: key => this.#owners.store.get(key),
@@ -107,28 +110,32 @@ class ReplicasController<T extends ApiObject> {
   *#reconcile(key: string): Flow<ReconcileResult> {
     const owner = this.#owners.store.get(key)
     if (owner === undefined) return 'done'
+    if (this.#expectations.isCacheStale(owner)) return 'retry'
+    const managesPods = this.#expectations.areMet(owner)
     const replicaSet = this.#adapter.toReplicaSet(owner)
     const counter = this.#getPodCounter(replicaSet)
     if (
-      counter.size > (replicaSet.spec.replicas ?? 1) ||
+      (managesPods && counter.size > (replicaSet.spec.replicas ?? 1)) ||
       counter.hasPodsToAdoptOrRelease(this.#pods.orphansInNamespaceOf(replicaSet))
     )
-      return yield* this.#fullSync(replicaSet)
+      return yield* this.#fullSync(replicaSet, managesPods)
     // As in upstream, pods created by this sync are counted by the next one.
     const counts = counter.counts(this.#scope.ctx.clusterMs)
-    return yield* this.#finishSync(replicaSet, counts, yield* this.#createPods(replicaSet, counts.replicas))
+    const failure = managesPods ? yield* this.#createPods(replicaSet, counts.replicas) : undefined
+    return yield* this.#finishSync(replicaSet, counts, failure)
   }
 
   /** Iterates over all pods. This slow path is needed only when pods must be adopted, released or deleted. */
-  *#fullSync(replicaSet: ReplicaSet): Flow<ReconcileResult> {
+  *#fullSync(replicaSet: ReplicaSet, managesPods: boolean): Flow<ReconcileResult> {
     const plan = planAdoption(replicaSet, this.#pods.claimable(replicaSet).filter(isPodActive))
     const owned = yield* applyAdoptionPlan(this.#scope, replicaSet, this.#adapter.resource, resources.pods, plan)
     if (owned === undefined) return 'retry'
     // The informer has not seen the release of these pods yet.
     for (const pod of plan.release) this.#vacanciesOf(replicaSet).add(lastChangeOf(pod, 'labels'))
     const adopted = owned.slice(plan.keep.length)
-    const failure =
-      (yield* this.#createPods(replicaSet, owned.length)) ?? (yield* this.#deletePods(replicaSet, owned, adopted))
+    const failure = managesPods
+      ? ((yield* this.#createPods(replicaSet, owned.length)) ?? (yield* this.#deletePods(replicaSet, owned, adopted)))
+      : undefined
     // Count the latest cached version of each pod. A pod that was just deleted stops counting once the informer shows
     // the deletion.
     const pods = owned.map(pod => this.#pods.informer.store.get(objectKey(pod.metadata)) ?? pod)
@@ -194,7 +201,7 @@ class ReplicasController<T extends ApiObject> {
    * sync acted on.
    */
   *#updateStatus(replicaSet: ReplicaSet, counts: PodCounts, failure: PodControlFailure | undefined): Flow<boolean> {
-    const { ctx, client } = this.#scope
+    const { ctx } = this.#scope
     const key = objectKey(replicaSet.metadata)
     const owner = this.#owners.store.get(key)
     if (owner === undefined || owner.metadata.uid !== replicaSet.metadata.uid) return true
@@ -213,8 +220,7 @@ class ReplicasController<T extends ApiObject> {
     )
       status.terminatingReplicas = this.#getPodCounter(replicaSet).terminating
     if (semanticEqual(oldStatus, status)) return true
-    const result = yield* client.updateStatus<T>(this.#adapter.resource, { ...owner, status }, { responseFields: [] })
-    return result.ok || result.error.reason === 'NotFound'
+    return yield* writeStatus(this.#expectations.statusClientOf(owner), this.#adapter.resource, owner, status)
   }
 
   #relatedPods(replicaSet: ReplicaSet): Pod[] {

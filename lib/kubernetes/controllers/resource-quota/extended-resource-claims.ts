@@ -33,9 +33,7 @@ export class ExtendedResourceClaims {
     if (!this.#isWatching) {
       this.#isWatching = true
       const onChange = this.#recountAffectedQuotas
-      this.#scope
-        .optionalInformer({ resource: resources.resourceClaims, metadataOnly: true })
-        .addHandler({ delete: onChange })
+      this.#scope.optionalInformer({ resource: resources.resourceClaims }).addHandler({ delete: onChange })
       this.#scope
         .optionalInformer({ resource: resources.deviceClasses })
         .addHandler({ add: onChange, update: onChange, delete: onChange })

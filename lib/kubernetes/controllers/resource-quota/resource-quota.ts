@@ -33,7 +33,6 @@ export const resourceQuotaController: ControllerDefinition = {
   extraRules: [rule('get', 'core', 'resourcequotas')],
   queueName: 'resourcequota_primary',
   startTriggers: [{ resource: resources.resourceQuotas }],
-  alsoStarts: [],
   start: scope => new ResourceQuotaController(scope)
 }
 

@@ -19,17 +19,13 @@ const uidAnnotation = 'kubernetes.io/service-account.uid'
 const tokenSecretType = 'kubernetes.io/service-account-token'
 const expirationSecondsMax = 2 ** 32
 
+const isTokenSecret = ({ type }: Secret): boolean => type === tokenSecretType
+
 export const serviceAccountTokenController: ControllerDefinition = {
   name: 'serviceaccount-token-controller',
   actsAsManager: true, // As upstream, because the other controllers depend on it.
   queueName: 'serviceaccount_tokens_secret',
-  startTriggers: [
-    {
-      resource: resources.secrets,
-      filter: ({ metadata }, deleted) => !deleted && metadata.annotations?.[nameAnnotation] !== undefined
-    }
-  ],
-  alsoStarts: [],
+  startTriggers: [{ resource: resources.secrets, filter: isTokenSecret }],
   start: scope => new ServiceAccountTokenController(scope)
 }
 
@@ -42,11 +38,10 @@ class ServiceAccountTokenController {
     const secrets = scope.reconcileEach({
       workers: scope.options.concurrentServiceaccountTokenSyncs,
       resource: resources.secrets,
-      fieldSelector: `type=${tokenSecretType}`,
-      filter: secret => !isBeingDeleted(secret),
+      filter: secret => isTokenSecret(secret) && !isBeingDeleted(secret),
       reconcile: secret => this.#reconcile(secret)
     })
-    this.#accounts = scope.informer({ resource: resources.serviceAccounts, metadataOnly: true })
+    this.#accounts = scope.informer({ resource: resources.serviceAccounts })
     this.#accounts.addHandler({
       delete: ({ metadata }) => {
         for (const secret of secrets.store.values())
@@ -58,7 +53,7 @@ class ServiceAccountTokenController {
 
   *#reconcile(secret: Secret): Flow<ReconcileResult> {
     const { namespace = '', uid = '' } = secret.metadata
-    const { client, options } = this.#scope
+    const { cachingClient: client, options } = this.#scope
     const account = yield* this.#getAccount(namespace, accountNameOf(secret))
     if (account === 'unknown') return 'retry'
     const annotatedUid = secret.metadata.annotations?.[uidAnnotation]

@@ -5,8 +5,8 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiResult, isNamespaceTerminating, resources } from '../../client/index.js'
 import type { Namespace } from '../../kinds/index.js'
-import { semanticEqual } from '../../object/index.js'
-import { controllerRoleRules, rule } from '../../roles/index.js'
+import { type ApiObject, semanticEqual } from '../../object/index.js'
+import { controllerRoleRules } from '../../roles/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 
 const rootCaConfigMapName = 'kube-root-ca.crt'
@@ -17,12 +17,7 @@ export const serviceAccountController: ControllerDefinition = {
   name: 'serviceaccount-controller',
   serviceAccount: 'service-account-controller',
   // This controller also publishes the cluster's CA.
-  extraRules: [
-    rule('list watch', 'core', 'namespaces serviceaccounts configmaps'),
-    ...(controllerRoleRules['root-ca-cert-publisher'] ?? [])
-  ],
-  startTriggers: [{ resource: resources.namespaces }],
-  alsoStarts: [],
+  extraRules: controllerRoleRules['root-ca-cert-publisher'] ?? [],
   start: scope => new ServiceAccountController(scope)
 }
 
@@ -31,7 +26,7 @@ class ServiceAccountController {
   readonly #publisherClient
   readonly #namespaces
   readonly #accounts
-  readonly #rootCaConfigMaps
+  readonly #configMaps
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
@@ -40,27 +35,21 @@ class ServiceAccountController {
       reconcile: key => this.#reconcile(key)
     })
     this.#publisherClient = scope.client.withOwnRateLimit()
-    const enqueueNamespace = ({ metadata }: { readonly metadata: { readonly namespace?: string } }): void =>
-      queue.add(metadata.namespace ?? '')
+    const enqueueNamespaceOf =
+      (name: string) =>
+      ({ metadata }: ApiObject): void => {
+        if (metadata.name === name) queue.add(metadata.namespace ?? '')
+      }
+    const enqueueForRootCa = enqueueNamespaceOf(rootCaConfigMapName)
     this.#namespaces = scope.informer({ resource: resources.namespaces })
-    this.#accounts = scope.informer({
-      resource: resources.serviceAccounts,
-      fieldSelector: 'metadata.name=default',
-      metadataOnly: true
-    })
-    this.#rootCaConfigMaps = scope.informer({
-      resource: resources.configMaps,
-      fieldSelector: `metadata.name=${rootCaConfigMapName}`
-    })
+    this.#accounts = scope.informer({ resource: resources.serviceAccounts })
+    this.#configMaps = scope.informer({ resource: resources.configMaps })
     this.#namespaces.addHandler({
       add: ({ metadata }) => queue.add(metadata.name ?? ''),
       update: (_, { metadata }) => queue.add(metadata.name ?? '')
     })
-    this.#accounts.addHandler({ delete: enqueueNamespace })
-    this.#rootCaConfigMaps.addHandler({
-      update: (_, configMap) => enqueueNamespace(configMap),
-      delete: enqueueNamespace
-    })
+    this.#accounts.addHandler({ delete: enqueueNamespaceOf('default') })
+    this.#configMaps.addHandler({ update: (_, configMap) => enqueueForRootCa(configMap), delete: enqueueForRootCa })
   }
 
   *#reconcile(name: string): Flow<ReconcileResult> {
@@ -81,7 +70,7 @@ class ServiceAccountController {
   *#publishRootCa(name: string): Flow<boolean> {
     const client = this.#publisherClient
     const { rootCaPem } = this.#scope.options
-    const existing = this.#rootCaConfigMaps.store.get(`${name}/${rootCaConfigMapName}`)
+    const existing = this.#configMaps.store.get(`${name}/${rootCaConfigMapName}`)
     const data = { [rootCaKey]: rootCaPem }
     const hasDescription = (existing?.metadata.annotations?.[descriptionAnnotation] ?? '') !== ''
     if (rootCaPem === '' || (semanticEqual(existing?.data, data) && hasDescription)) return true

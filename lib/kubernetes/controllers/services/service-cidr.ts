@@ -28,7 +28,6 @@ export const serviceCidrController: ControllerDefinition = {
   name: 'service-cidr-controller',
   serviceAccount: 'service-cidrs-controller',
   startTriggers: [{ resource: resources.serviceCIDRs, filter: range => !isIntactDefaultCidr(range) }],
-  alsoStarts: [],
   start: scope => new ServiceCidrController(scope)
 }
 

@@ -18,6 +18,7 @@ import { applyAdoptionPlan, planAdoption } from '../pods/adoption.js'
 import { RevisionHistory, surplusRevisions } from '../pods/controller-revisions.js'
 import { OwnedPods } from '../pods/owned-pods.js'
 import { type NewPod, slowStartBatchSizes } from '../pods/pod-control.js'
+import { PodExpectations } from '../pods/pod-expectations.js'
 import { nextAvailableMs } from '../pods/pod-status-predicates.js'
 import { type Failure, holdOfFailedRequest } from '../reasons.js'
 import {
@@ -52,13 +53,13 @@ import {
 export const statefulSetController: ControllerDefinition = {
   name: 'statefulset-controller',
   startTriggers: [{ resource: resources.statefulSets }],
-  alsoStarts: [],
   start: scope => new StatefulSetController(scope)
 }
 
 class StatefulSetController {
   readonly #scope: ControllerScope
   readonly #recorder: EventRecorder
+  readonly #expectations
   readonly #queue
   readonly #sets
   readonly #pods
@@ -71,6 +72,9 @@ class StatefulSetController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('statefulset-controller')
+    this.#expectations = new PodExpectations(scope, 'StaleControllerConsistencyStatefulSet', key =>
+      this.#queue.add(key)
+    )
     this.#queue = scope.loop({
       workers: scope.options.concurrentStatefulsetSyncs,
       objectOf: key => this.#sets.store.get(key),
@@ -110,6 +114,8 @@ class StatefulSetController {
   *#reconcile(key: string): Flow<ReconcileResult> {
     const set = this.#sets.store.get(key)
     if (set === undefined) return 'done'
+    // Otherwise nothing has to wait, because a pod's name keeps it from being created twice.
+    if (this.#expectations.isCacheStale(set)) return 'retry'
     const plan = planAdoption(set, this.#pods.claimable(set), pod => ordinalOf(pod, set) !== undefined)
     const pods = yield* applyAdoptionPlan(this.#scope, set, resources.statefulSets, resources.pods, plan)
     const revisions = yield* this.#history.listOwned(set)
@@ -154,16 +160,28 @@ class StatefulSetController {
       this.#scope.holds.set(set, failure ?? holdOfStatefulSet(snapshot, name => this.#findStaleClaim(set, name)))
   }
 
+  /** The queue keeps the earlier of two delays, so with the older rule a pod can wait for twice `minReadySeconds`. */
+  #requeueForAvailability({ set, pods, nowMs }: StatefulSetSnapshot, availableCount: number): void {
+    const { minReadySeconds = 0, replicas = 1 } = set.spec
+    const key = objectKey(set.metadata)
+    const dueMs = nextAvailableMs(pods, minReadySeconds, nowMs)
+    const isExact = this.#scope.gates.has('StatefulSetSyncsAtAvailability')
+    if (dueMs !== undefined) this.#queue.addAwaited(key, isExact ? dueMs - nowMs : minReadySeconds * 1000)
+    else if (!isExact && minReadySeconds > 0 && availableCount !== replicas)
+      this.#scope.addPeriodic(this.#queue, key, minReadySeconds * 1000, 'cluster')
+  }
+
   *#updateStatus(snapshot: StatefulSetSnapshot, collisionCount: number | undefined): Flow<boolean> {
-    const { set, pods, nowMs } = snapshot
-    const dueMs = nextAvailableMs(pods, set.spec.minReadySeconds ?? 0, nowMs)
-    if (dueMs !== undefined) this.#queue.addAwaited(objectKey(set.metadata), dueMs - nowMs)
+    const { set } = snapshot
     const status = calculateStatefulSetStatus(snapshot, collisionCount)
+    this.#requeueForAvailability(snapshot, status.availableReplicas ?? 0)
     // Only other clients write conditions. Before 1.37, the controller drops them whenever it updates the status.
     const { conditions, ...oldStatus } = set.status ?? {}
     if (semanticEqual(status, oldStatus)) return true
     if (conditions !== undefined && this.#scope.gates.has('StatefulSetKeepsConditions')) status.conditions = conditions
-    const result = yield* this.#scope.client.updateStatus(resources.statefulSets, { ...set, status })
+    const result = yield* this.#expectations
+      .statusClientOf(set)
+      .updateStatus(resources.statefulSets, { ...set, status })
     return result.ok || result.error.reason === 'NotFound'
   }
 
@@ -216,7 +234,7 @@ class StatefulSetController {
       this.#recordAction(set, { verb: 'create', pod: name, error: claimError.message })
       return false
     }
-    const result = yield* this.#scope.client.create(resources.pods, pod)
+    const result = yield* this.#expectations.podClientOf(set).create(resources.pods, pod)
     if (result.ok) this.#predecessorsOf(set).add(set, result.value)
     else this.#failures.set(set.metadata.uid, holdOfFailedCreation(name, result.error))
     // The pod already exists, but the informer has not seen it yet.
@@ -227,7 +245,9 @@ class StatefulSetController {
 
   *#deletePod(set: StatefulSet, pod: Pod): Flow<boolean> {
     const uid = pod.metadata.uid ?? ''
-    const result = yield* this.#scope.client.delete(resources.pods, pod.metadata, { preconditions: { uid } })
+    const result = yield* this.#expectations
+      .podClientOf(set)
+      .delete(resources.pods, pod.metadata, { preconditions: { uid } })
     if (!result.ok && result.error.reason === 'NotFound') return true
     if (!result.ok)
       this.#failures.set(set.metadata.uid, holdOfFailedRequest(`cannot delete pod ${pod.metadata.name}`, result.error))

@@ -20,7 +20,6 @@ import {
 } from '../../client/index.js'
 import type { StorageVersionMigration as Migration } from '../../kinds/index.js'
 import { type Condition, isConditionTrue, type ObjectMeta, parseTime, setCondition } from '../../object/index.js'
-import { rule, when } from '../../roles/index.js'
 import {
   type ControllerDefinition,
   type ControllerScope,
@@ -42,10 +41,8 @@ const messageCharactersMax = 8_192 // Messages are truncated to fit in a conditi
 
 export const storageVersionMigrator: ControllerDefinition = {
   name: controllerName,
-  extraRules: when('StorageVersionMigrator', rule('watch', 'storagemigration.k8s.io', 'storageversionmigrations')),
   gate: 'StorageVersionMigrator',
   startTriggers: [{ resource: resources.storageVersionMigrations }],
-  alsoStarts: [],
   rateFactors: { qps: 20, burst: 100 },
   start: scope => new Migrator(scope)
 }

@@ -24,7 +24,6 @@ export const volumeAttacher: ControllerDefinition = {
     { resource: resources.csiDrivers },
     { resource: resources.volumeAttachments }
   ],
-  alsoStarts: [],
   start: scope => new VolumeAttacher(scope)
 }
 
@@ -156,7 +155,7 @@ class VolumeAttacher {
     if (recheckAtMs !== undefined) this.#queue.addAfter(name, recheckAtMs - nowMs, 'cluster')
     for (const { name: attachment, node: nodeName } of attach) {
       const spec = { attacher: volume.spec.csi.driver ?? '', nodeName, source: { persistentVolumeName: name } }
-      const created = yield* this.#scope.client.create(resources.volumeAttachments, {
+      const created = yield* this.#scope.cachingClient.create(resources.volumeAttachments, {
         metadata: { name: attachment },
         spec
       })
@@ -171,7 +170,7 @@ class VolumeAttacher {
   ): Flow<ReconcileResult> {
     for (const attachment of attachments) {
       if (attachment.metadata.deletionTimestamp !== undefined) continue
-      const deletion = this.#scope.client.delete(resources.volumeAttachments, attachment.metadata)
+      const deletion = this.#scope.cachingClient.delete(resources.volumeAttachments, attachment.metadata)
       if (doneOrRetry(yield* this.#scope.because(explain(attachment), deletion)) === 'retry') return 'retry'
     }
     return 'done'
@@ -191,7 +190,7 @@ class VolumeAttacher {
     if (deepEqual(volumesAttached, node.status?.volumesAttached ?? [])) return 'done'
     const patch = { status: { volumesAttached } }
     return doneOrRetry(
-      yield* this.#scope.client.patch(resources.nodes, { name }, patch, { type: 'merge', subresource: 'status' })
+      yield* this.#scope.cachingClient.patch(resources.nodes, { name }, patch, { type: 'merge', subresource: 'status' })
     )
   }
 

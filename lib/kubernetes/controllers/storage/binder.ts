@@ -29,7 +29,6 @@ export const volumeBinder: ControllerDefinition = {
   name: 'persistent-volume-binder',
   queueName: 'claims',
   startTriggers: [{ resource: resources.persistentVolumeClaims }, { resource: resources.persistentVolumes }],
-  alsoStarts: [],
   start: scope => new VolumeBinder(scope)
 }
 
@@ -61,8 +60,7 @@ class VolumeBinder {
     this.#classes = scope.informer({ resource: resources.storageClasses })
     this.#pods = scope.informer({
       resource: resources.pods,
-      fieldSelector: 'spec.nodeName=',
-      indexers: { namespace: indexers.namespace }
+      indexers: { unscheduled: pod => (pod.spec.nodeName ? [] : indexers.namespace(pod)) }
     })
     const onClaimChanged = (claim: PersistentVolumeClaim): void => {
       claimQueue.add(claimKeyOf(claim))
@@ -111,7 +109,7 @@ class VolumeBinder {
         return yield* this.#bind(plan.volume, claim)
       case 'class':
         return doneOrRetry(
-          yield* this.#scope.client.update(resources.persistentVolumeClaims, {
+          yield* this.#scope.cachingClient.update(resources.persistentVolumeClaims, {
             ...claim,
             spec: { ...claim.spec, storageClassName: plan.name }
           })
@@ -124,7 +122,7 @@ class VolumeBinder {
         }
         if (claim.metadata.annotations?.[volumeAnnotations.provisioner] === plan.provisioner) return 'done'
         return doneOrRetry(
-          yield* this.#scope.client.update(resources.persistentVolumeClaims, withAnnotations(claim, desired))
+          yield* this.#scope.cachingClient.update(resources.persistentVolumeClaims, withAnnotations(claim, desired))
         )
       }
       default:
@@ -139,7 +137,7 @@ class VolumeBinder {
 
   #waitingPods({ metadata }: PersistentVolumeClaim): readonly string[] {
     return this.#pods.store
-      .byIndex('namespace', metadata.namespace ?? '')
+      .byIndex('unscheduled', metadata.namespace ?? '')
       .filter(pod => claimNamesOf(pod).includes(metadata.name ?? ''))
       .map(pod => pod.metadata.name ?? '')
   }
@@ -149,7 +147,7 @@ class VolumeBinder {
    * complete are skipped.
    */
   *#bind(cachedVolume: PersistentVolume, claim: PersistentVolumeClaim): Flow<ReconcileResult> {
-    const { client } = this.#scope
+    const client = this.#scope.cachingClient
     const { apiVersion, kind, metadata } = claim
     let volume = cachedVolume
     if (volume.spec.claimRef?.uid !== metadata.uid) {
@@ -210,7 +208,7 @@ class VolumeBinder {
     }
     if (deepEqual(desired, status)) return 'done'
     return doneOrRetry(
-      yield* this.#scope.client.updateStatus(resources.persistentVolumeClaims, { ...claim, status: desired })
+      yield* this.#scope.cachingClient.updateStatus(resources.persistentVolumeClaims, { ...claim, status: desired })
     )
   }
 
@@ -226,7 +224,10 @@ class VolumeBinder {
     // releasing the volume.
     if ((claimRef?.uid ?? '') !== '' && claim?.metadata.uid !== claimRef?.uid) {
       const { namespace, name: claimName = '' } = claimRef ?? {}
-      const read = yield* this.#scope.client.get(resources.persistentVolumeClaims, { namespace, name: claimName })
+      const read = yield* this.#scope.cachingClient.get(resources.persistentVolumeClaims, {
+        namespace,
+        name: claimName
+      })
       if (!read.ok && read.error.reason !== 'NotFound') return 'retry'
       claim = read.ok ? read.value : undefined
     }
@@ -241,11 +242,11 @@ class VolumeBinder {
         this.#recorder.event(volume, 'Warning', plan.reason, plan.message)
         return yield* this.#updateVolumePhase(volume, 'Failed', plan.message)
       case 'delete': {
-        const deletion = this.#scope.client.delete(resources.persistentVolumes, volume.metadata)
+        const deletion = this.#scope.cachingClient.delete(resources.persistentVolumes, volume.metadata)
         return doneOrRetry(yield* this.#scope.because(explainReclaim(volume), deletion))
       }
       case 'unbind':
-        return doneOrRetry(yield* this.#scope.client.update(resources.persistentVolumes, unbindVolume(volume)))
+        return doneOrRetry(yield* this.#scope.cachingClient.update(resources.persistentVolumes, unbindVolume(volume)))
       case 'claim':
         this.#claimQueue.add(key)
         return 'done'
@@ -258,7 +259,9 @@ class VolumeBinder {
     if (volume.status?.phase === phase) return 'done'
     const lastPhaseTransitionTime = formatTime(this.#scope.ctx.clusterMs)
     const status = { phase, lastPhaseTransitionTime, ...(message !== undefined && { message }) }
-    return doneOrRetry(yield* this.#scope.client.updateStatus(resources.persistentVolumes, { ...volume, status }))
+    return doneOrRetry(
+      yield* this.#scope.cachingClient.updateStatus(resources.persistentVolumes, { ...volume, status })
+    )
   }
 }
 

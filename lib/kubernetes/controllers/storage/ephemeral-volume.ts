@@ -8,13 +8,13 @@ import { objectKey } from '../../object/index.js'
 import { claimNameOf, isClaimOwnedBy } from '../../volumes/index.js'
 import type { ControllerDefinition, ControllerScope, ReconcileResult } from '../controller-framework.js'
 
+const hasEphemeralVolume = ({ spec }: Pod): boolean =>
+  spec.volumes?.some(({ ephemeral }) => ephemeral !== undefined) === true
+
 export const ephemeralVolumeController: ControllerDefinition = {
   name: 'ephemeral-volume-controller',
   queueName: 'ephemeral_volume',
-  // Any pod starts this controller, because a pod's metadata does not show its volumes.
-  startTriggers: [{ resource: resources.pods }],
-  alsoStarts: [],
-  startDelayMs: 2_000,
+  startTriggers: [{ resource: resources.pods, filter: hasEphemeralVolume }],
   start: scope => new EphemeralVolumeController(scope)
 }
 
@@ -34,8 +34,7 @@ class EphemeralVolumeController {
     this.#pods = scope.informer({ resource: resources.pods })
     this.#claims = scope.informer({ resource: resources.persistentVolumeClaims })
     const enqueue = (pod: Pod): void => {
-      if (pod.spec.volumes?.some(({ ephemeral }) => ephemeral !== undefined) === true)
-        queue.add(objectKey(pod.metadata))
+      if (hasEphemeralVolume(pod)) queue.add(objectKey(pod.metadata))
     }
     this.#pods.addHandler({ add: enqueue })
     this.#claims.addHandler({

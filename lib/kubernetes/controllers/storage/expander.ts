@@ -18,12 +18,7 @@ import {
 export const volumeExpander: ControllerDefinition = {
   name: 'expand-controller',
   queueName: 'volume_expand',
-  startTriggers: [
-    { resource: resources.persistentVolumeClaims, filter: (_claim, deleted, updated) => updated && !deleted }
-  ],
-  alsoStarts: [],
-  startsOnFailover: true,
-  startDelayMs: 1_000, // Most claim updates come from binding, and expansion is rare, so the start can wait.
+  startTriggers: [{ resource: resources.persistentVolumeClaims }],
   start: scope => new VolumeExpander(scope)
 }
 

@@ -36,7 +36,6 @@ export const storageProtectionController: ControllerDefinition = {
     { resource: resources.persistentVolumes, filter: isBeingDeleted },
     { resource: resources.volumeAttributesClasses, filter: isBeingDeleted }
   ],
-  alsoStarts: [],
   start: scope => new StorageProtectionController(scope)
 }
 

@@ -34,7 +34,6 @@ export const volumeProvisioner: ControllerDefinition = {
   name: 'local-path-provisioner',
   serviceAccount: 'persistent-volume-binder',
   startTriggers: [{ resource: resources.persistentVolumeClaims }, { resource: resources.persistentVolumes }],
-  alsoStarts: [],
   start: scope => new VolumeProvisioner(scope)
 }
 
@@ -99,7 +98,7 @@ class VolumeProvisioner {
       'Provisioning',
       `External provisioner is provisioning volume for claim "${key}"`
     )
-    const created = yield* this.#scope.client.create(
+    const created = yield* this.#scope.cachingClient.create(
       resources.persistentVolumes,
       buildVolume(claim, storageClass, provisioner, node)
     )
@@ -119,7 +118,7 @@ class VolumeProvisioner {
   }
 
   *#pickRandomNode(): Flow<string | undefined> {
-    const nodes = yield* this.#scope.client.list(resources.nodes)
+    const nodes = yield* this.#scope.cachingClient.list(resources.nodes)
     const schedulable = nodes.ok
       ? nodes.value.items.filter(({ spec }) => spec?.unschedulable !== true && (spec?.taints ?? []).length === 0)
       : []
@@ -137,7 +136,7 @@ class VolumeProvisioner {
     const node = nodeOfVolume(volume)
     if (volume.metadata.deletionTimestamp !== undefined || (node !== undefined && this.#isExternalNode(node)))
       return 'done'
-    const deletion = this.#scope.client.delete(resources.persistentVolumes, volume.metadata)
+    const deletion = this.#scope.cachingClient.delete(resources.persistentVolumes, volume.metadata)
     return doneOrRetry(yield* this.#scope.because(explainReclaim(volume), deletion))
   }
 }

@@ -19,7 +19,6 @@ export const unusedClaimController: ControllerDefinition = {
   serviceAccount: 'pvc-protection-controller',
   gate: 'PersistentVolumeClaimUnusedSinceTime',
   startTriggers: [{ resource: resources.persistentVolumeClaims }],
-  alsoStarts: [],
   start: startUnusedClaimController
 }
 

@@ -130,9 +130,7 @@ function watchLag({ history, cachesOf, nowMs }: ClusterView, address: string, wr
   if (nowMs - write.clusterMs < watchLagMsMax) return undefined
   const kind = object.slice(0, object.indexOf('/'))
   // A cache with a selector may never receive this object, unless it holds the pods of a kubelet or a scheduler.
-  const cache = cachesOf(address)?.find(
-    cache => cache.kind === kind && cache.namespace === undefined && !cache.selector.includes('owners')
-  )
+  const cache = cachesOf(address)?.find(cache => cache.kind === kind && cache.namespace === undefined)
   if (cache === undefined || cache.revision >= revision || (cache.selector !== '' && kind !== 'Pod')) return undefined
   const position = `Its watch of ${write.entry.resource} is at revision ${cache.revision}, and the change has ${revision}.`
   const text = `${describeActor(address)} has not seen the last change of ${parseObjectName(object).name} yet. ${position}`

@@ -9,13 +9,7 @@ import { tracePort } from '../../../io/trace/index.js'
 import type { ServerProtocol, StoreClient } from '../../../kubernetes/apiserver/index.js'
 import { RevisionTimes } from '../../../observability/history/cluster/index.js'
 import { ask, type Context, type Flow, ownerOf, type Ref } from '../../../runtime/actor/index.js'
-import {
-  type HistoryRecord,
-  ownershipOnlySuffix,
-  redactRecord,
-  streamOf,
-  type TraceRecord
-} from '../../../runtime/trace/index.js'
+import { type HistoryRecord, redactRecord, streamOf, type TraceRecord } from '../../../runtime/trace/index.js'
 import { HistoryBuffer, isWarningLine, type ObjectText } from '../stream/index.js'
 import { ObjectFeed } from './object-feed.js'
 import { TraceClock } from './trace-clock.js'
@@ -135,8 +129,7 @@ export class ClusterRecorder {
     if (!reply.ok) return // Clients that reconnect to another apiserver will appear in the trace.
     const { revision, watches } = reply.value
     const atUs = this.clock.nowUs()
-    for (const { from, text: requestText, isTied, stream = 0 } of watches) {
-      const text = isTied === true ? requestText + ownershipOnlySuffix : requestText
+    for (const { from, text, stream = 0 } of watches) {
       if (ownerOf(from) !== this.#self)
         this.#addRecords([{ what: 'watch', atUs, to, revision, from, text, ...streamOf('items', stream) }])
     }

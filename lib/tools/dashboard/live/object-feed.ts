@@ -14,7 +14,7 @@ import { decodeStoreEvent, formatObjectLine } from '../../../observability/histo
 import { type Flow, open, sleep } from '../../../runtime/actor/index.js'
 import { decodePackedValue } from '../../../runtime/std/index.js'
 import type { ObjectRecord } from '../../../runtime/trace/index.js'
-import type { StoreEvent, StoreKeyValue } from '../../../store/storage/index.js'
+import type { StoreEvent, StoreKeyValue, StoreRef } from '../../../store/storage/index.js'
 import type { ObjectText } from '../stream/index.js'
 
 type FeedRecord = ObjectRecord | (ObjectText & Pick<ObjectRecord, 'revision'>)
@@ -65,6 +65,8 @@ export class ObjectFeed {
   /** The data that the feed is still loading. 'store' means that the store has not responded yet. */
   waitingFor: 'store' | 'present' | 'past' | 'nothing' = 'store'
   readonly #store: StoreClient
+  /** The member that serves the watches. */
+  #member: StoreRef
   readonly #listener: ObjectListener
   /** The reported revision of each object that exists. */
   readonly #existingKeys = new Map<string, number>()
@@ -80,6 +82,7 @@ export class ObjectFeed {
 
   constructor(store: StoreClient, listener: ObjectListener) {
     this.#store = store
+    this.#member = store.memberAt(0)
     this.#listener = listener
   }
 
@@ -196,7 +199,7 @@ export class ObjectFeed {
    */
   *#changesBetween(from: number, to: number): Flow<StoreEvent[] | undefined> {
     const request = { ...everyKey, startRevision: from + 1, packed: true }
-    const opened = yield* open(this.#store.current, openTimeoutMs, 'watch', request, watchWindow)
+    const opened = yield* open(this.#member, openTimeoutMs, 'watch', request, watchWindow)
     if (!opened.ok) return undefined
     const changes: StoreEvent[] = []
     let reached = from
@@ -219,11 +222,11 @@ export class ObjectFeed {
    * than `lagMsMax`. Returns false if the feed must load a new snapshot.
    */
   *#watch(): Flow<boolean> {
-    const store = this.#store.current
+    const store = this.#member
     const request = { ...everyKey, startRevision: this.#revision + 1, packed: true, restMs: batchIntervalMs }
     const opened = yield* open(store, openTimeoutMs, 'watch', request, watchWindow)
     if (!opened.ok) {
-      this.#store.failOver(store)
+      this.#member = this.#store.memberAfter(store)
       return opened.error.code !== 'compacted'
     }
     const source = opened.value
@@ -237,7 +240,7 @@ export class ObjectFeed {
         for (const { revision } of batch.items) this.#revision = Math.max(this.#revision, revision)
       } else if (batch.kind !== 'idle' || this.#revision < expected) {
         source.close()
-        this.#store.failOver(store)
+        this.#member = this.#store.memberAfter(store)
         return !(batch.kind === 'failed' && batch.error.code === 'compacted')
       }
     }

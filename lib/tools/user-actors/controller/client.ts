@@ -1,6 +1,12 @@
 // The API client of a user's controller. Objects carry their own kinds, reads return copies, and failures are thrown.
 
-import { type ApiResult, type Informer, isNotFound, type Resource } from '../../../kubernetes/client/index.js'
+import {
+  type ApiClient,
+  type ApiResult,
+  type Informer,
+  isNotFound,
+  type Resource
+} from '../../../kubernetes/client/index.js'
 import type { ControllerScope } from '../../../kubernetes/controllers/index.js'
 import {
   type ApiObject,
@@ -20,10 +26,12 @@ type OwnerOptions = Parameters<Client['create']>[1]
 
 export class ControllerClient {
   readonly #scope: ControllerScope
+  readonly #client: ApiClient
   readonly #informers: readonly Informer<ApiObject>[]
 
-  constructor(scope: ControllerScope, informers: readonly Informer<ApiObject>[]) {
+  constructor(scope: ControllerScope, client: ApiClient, informers: readonly Informer<ApiObject>[]) {
     this.#scope = scope
+    this.#client = client
     this.#informers = informers
   }
 
@@ -32,7 +40,7 @@ export class ControllerClient {
     const target = resolveName(resource, name)
     const informer = this.#informerOf(kind)
     if (informer !== undefined) return copyOf(informer.store.get(objectKey(target)))
-    const found = yield* this.#scope.client.get(resource, target)
+    const found = yield* this.#client.get(resource, target)
     return isNotFound(found) ? undefined : unwrap(found)
   }
 
@@ -43,7 +51,7 @@ export class ControllerClient {
     const namespace = (resource.namespaced && options.namespace) || undefined
     const informer = this.#informerOf(kind)
     if (informer === undefined) {
-      const { items } = unwrap(yield* this.#scope.client.list(resource, { namespace, labelSelector }))
+      const { items } = unwrap(yield* this.#client.list(resource, { namespace, labelSelector }))
       return items.map(item => ({ ...item, apiVersion: kind.apiVersion, kind: kind.kind }))
     }
     const parsed = parseLabelSelector(labelSelector ?? '')
@@ -56,14 +64,14 @@ export class ControllerClient {
 
   *create(object: KubernetesObject, options: OwnerOptions = {}): Flow<ApiObject> {
     const resource = yield* this.#resourceOf(object)
-    return unwrap(yield* this.#scope.client.create(resource, withNamespaceAndOwner(resource, object, options)))
+    return unwrap(yield* this.#client.create(resource, withNamespaceAndOwner(resource, object, options)))
   }
 
   *apply(object: KubernetesObject, options: OwnerOptions = {}): Flow<ApiObject> {
     const resource = yield* this.#resourceOf(object)
     const prepared = withNamespaceAndOwner(resource, object, options)
     return unwrap(
-      yield* this.#scope.client.patch(resource, resolveName(resource, prepared.metadata), prepared, {
+      yield* this.#client.patch(resource, resolveName(resource, prepared.metadata), prepared, {
         type: 'apply',
         force: true
       })
@@ -84,14 +92,14 @@ export class ControllerClient {
     const target = resolveName(resource, object.metadata)
     const { uid } = object.metadata
     const deletion = { propagationPolicy: 'Background', ...(uid !== undefined && { preconditions: { uid } }) }
-    const deleted = yield* this.#scope.client.delete(resource, { ...target, uid }, deletion)
+    const deleted = yield* this.#client.delete(resource, { ...target, uid }, deletion)
     if (!isNotFound(deleted)) unwrap(deleted)
   }
 
   *#replace(object: KubernetesObject, options: { readonly subresource?: string }): Flow<ApiObject> {
     const resource = yield* this.#resourceOf(object)
     const metadata = { ...object.metadata, ...resolveName(resource, object.metadata) }
-    return unwrap(yield* this.#scope.client.update(resource, { ...object, metadata } as ApiObject, options))
+    return unwrap(yield* this.#client.update(resource, { ...object, metadata } as ApiObject, options))
   }
 
   #informerOf({ apiVersion, kind }: Kind): Informer<ApiObject> | undefined {

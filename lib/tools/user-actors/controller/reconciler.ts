@@ -5,7 +5,7 @@
 // controller's own user. An exception or a broken rule ends only that `reconcile` call. The failure is logged, reported
 // as a problem if it persists, and retried after a back-off.
 
-import type { Informer, Resource, WorkQueue } from '../../../kubernetes/client/index.js'
+import type { Expectations, Informer, Resource, WorkQueue } from '../../../kubernetes/client/index.js'
 import type { ControllerScope, ReconcileResult } from '../../../kubernetes/controllers/index.js'
 import { type ApiObject, controllerOf, objectKey } from '../../../kubernetes/object/index.js'
 import { type Attribution, type Flow, isFlow } from '../../../runtime/actor/index.js'
@@ -29,6 +29,7 @@ const methods = [
  */
 const callsMax = 10_000
 const lineCharsMax = 1_000
+const allWrites = ''
 
 const waitRule = 'A controller can only wait with `yield* client.…`: to continue later, return { requeueAfterMs }'
 const flowRule = 'Write `*reconcile(ctx, request)`, and `yield*` before each call of the client'
@@ -59,6 +60,7 @@ export class Reconciler {
   readonly #instance: ModuleInstance
   readonly #controller: Controller
   readonly #queue: WorkQueue
+  readonly #expectations: Expectations
   readonly #context: Parameters<Controller['reconcile']>[0]
   /**
    * The client calls that the user's code has created but not yet waited for. A call that lacks `yield*` is never sent,
@@ -76,12 +78,18 @@ export class Reconciler {
     this.#scope = scope
     this.#instance = new ModuleInstance(compiled, log)
     this.#controller = validateController(this.#instance.exported)
-    // With a single worker, each `reconcile` sees the writes of all earlier ones in the cache.
-    this.#queue = scope.loop({ workers: 1, reconcile: key => this.#reconcile(key) })
+    this.#expectations = scope.expectations()
+    const client = scope.client.expecting(this.#expectations.of(allWrites))
+    // The cache must include the writes of all earlier `reconcile` calls.
+    this.#queue = scope.loop({
+      workers: 1,
+      isReady: () => this.#expectations.areMet(allWrites),
+      reconcile: key => this.#reconcile(key)
+    })
     const informers = watched.map(resource => scope.informer({ resource }))
     for (const [at, informer] of informers.entries()) this.#enqueueOnChange(informer, at === 0 ? undefined : watched[0])
     this.#context = Object.freeze({
-      client: this.#createClientFacade(new ControllerClient(scope, informers)),
+      client: this.#createClientFacade(new ControllerClient(scope, client, informers)),
       get nowMs() {
         return scope.ctx.clusterMs
       },

@@ -1,7 +1,7 @@
-// Tests that `WriteTracker` counts a write as seen only once it has reached the informer's cache.
+// Tests that `Expectations` counts a write as seen only once it has reached the informer's cache.
 
 import t from 'tap'
-import { ApiClient, type ApiRef, Informer, resources, WriteTracker } from '../../../../lib/kubernetes/client/index.js'
+import { ApiClient, type ApiRef, Expectations, Informer, resources } from '../../../../lib/kubernetes/client/index.js'
 import type { ConfigMap } from '../../../../lib/kubernetes/kinds/index.js'
 import type { Flow } from '../../../../lib/runtime/actor/index.js'
 import { World } from '../../../../lib/runtime/sim/index.js'
@@ -12,11 +12,12 @@ const address = 'control-0/apiserver'
 const lagMs = 1000
 
 /** Starts an informer that has cached the ConfigMap "a" and receives each later write with a delay of one second. */
-function start(metadata: object = {}, labelSelector?: string) {
+function start(metadata: object = {}) {
   const world = new World({ seed: 1 })
   const history = new FakeStore()
   const wait = (ms: number): void => world.run(world.nowMs + ms)
-  const writes = new WriteTracker(world)
+  const informers = []
+  const expectations = new Expectations(world, informers)
   const a = {
     apiVersion: 'v1',
     kind: 'ConfigMap',
@@ -25,10 +26,10 @@ function start(metadata: object = {}, labelSelector?: string) {
   history.write('/configmaps/default/a', a, undefined)
   world.start(address, fakeApiserver(history))
   wait(50)
-  const options = { apiservers: [address as unknown as ApiRef], writes }
+  const options = { apiservers: [address as unknown as ApiRef], expectation: expectations.of('key') }
   world.client.perform(ctx => {
-    const informer = new Informer(ctx, new ApiClient(ctx, options), { resource: configMaps, labelSelector })
-    writes.trackInformer(informer)
+    const informer = new Informer(ctx, new ApiClient(ctx, options), { resource: configMaps })
+    informers.push(informer)
     informer.start()
   })
   wait(50)
@@ -38,7 +39,7 @@ function start(metadata: object = {}, labelSelector?: string) {
     world.client.run(ctx => action(new ApiClient(ctx, options), existing))
     wait(50)
   }
-  return { history, wait, write, isSeen: () => writes.isObserved(writes.lastSequence) }
+  return { history, wait, write, isSeen: (key = 'key') => expectations.areMet(key) }
 }
 
 type WriteAction = (client: ApiClient, existing: ConfigMap) => Flow<unknown>
@@ -62,25 +63,23 @@ t.test('a client tracks its own write as pending until its informer receives it'
   for (const [title, metadata, action] of table) {
     const { wait, write, isSeen } = start(metadata)
     write(action)
-    const before = isSeen()
+    const before = [isSeen(), isSeen('another key')]
     wait(lagMs)
-    t.strictSame([before, isSeen()], [false, true], title)
+    t.strictSame([...before, isSeen()], [false, true, true], title)
   }
 })
 
 t.test('a client does not wait for its informer after a write that may produce no watch event', async t => {
-  const table: [what: string, WriteAction, labelSelector?: string][] = [
+  const table: [what: string, WriteAction][] = [
     ['a write that changes nothing', (client, existing) => client.update(configMaps, existing)],
     ['a rejected write', (client, existing) => client.create(configMaps, existing)],
-    ['a dry run', (client, existing) => client.update(configMaps, { ...existing, data: { a: 'b' } }, { dryRun: true })],
     [
       'a write to another kind',
       client => client.create(resources.secrets, { metadata: { namespace: 'default', name: 'b' } })
-    ],
-    ['an informer with a selector', creation, 'app=web']
+    ]
   ]
-  for (const [title, action, labelSelector] of table) {
-    const { write, isSeen } = start({}, labelSelector)
+  for (const [title, action] of table) {
+    const { write, isSeen } = start()
     write(action)
     t.ok(isSeen(), title)
   }

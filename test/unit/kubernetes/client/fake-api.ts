@@ -6,13 +6,7 @@
 
 import type { ApiProtocol, ApiRequest, ApiResponse, Resource } from '../../../../lib/kubernetes/client/index.js'
 import { resources } from '../../../../lib/kubernetes/client/index.js'
-import {
-  type ApiObject,
-  formatTime,
-  hasOwnerOrDeletionState,
-  type Json,
-  semanticEqual
-} from '../../../../lib/kubernetes/object/index.js'
+import { type ApiObject, formatTime, type Json, semanticEqual } from '../../../../lib/kubernetes/object/index.js'
 import type { Actor, HandlerContext, HandlerReturn, Ref, Sink, Stream } from '../../../../lib/runtime/actor/index.js'
 import { reject } from '../../../../lib/runtime/actor/index.js'
 
@@ -24,11 +18,6 @@ export interface FakeStoreEvent {
   readonly revision: number
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
   readonly collection: string // The group and resource, such as `apps/deployments`.
-  /**
-   * Whether the event is sent to watches that only follow owner references, finalizers and deletion (see
-   * `MetadataOnlyMode`).
-   */
-  readonly affectsOwnership: boolean
   readonly text: string
   readonly deltaText?: string
   readonly object: ApiObject
@@ -114,12 +103,10 @@ export class FakeStore {
     written.metadata.resourceVersion = String(revision)
     if (object === undefined) this.objects.delete(key)
     else this.objects.set(key, written)
-    const affectsOwnership = type === 'DELETED' || !semanticEqual(ownershipOf(written), last && ownershipOf(last))
     this.events.push({
       revision,
       type,
       collection,
-      affectsOwnership,
       object: written,
       text: `${JSON.stringify({ type, object: written })}\n`
     })
@@ -131,16 +118,8 @@ export class FakeStore {
   }
 }
 
-const ownershipOf = ({ metadata }: ApiObject): object | undefined => {
-  const { ownerReferences = [], finalizers = [], deletionTimestamp = '' } = metadata
-  return hasOwnerOrDeletionState({ metadata } as ApiObject)
-    ? { ownerReferences, finalizers, deletionTimestamp }
-    : undefined
-}
-
 interface Watcher {
   readonly sink: Sink<Uint8Array>
-  readonly isOwnershipOnly: boolean
   readonly acceptsDeltas: boolean
   readonly route: Route
   next: number // The index of the next event to send.
@@ -223,7 +202,6 @@ function watch(
   watchers.add({
     sink,
     route,
-    isOwnershipOnly: request.heads === 'tied',
     acceptsDeltas: request.light === true,
     next: next < 0 ? history.events.length : next
   })
@@ -236,11 +214,7 @@ function deliverEvents({ history, watchers }: ServerState, includeLagging = fals
     if (!includeLagging && history.lag?.collection === watcher.route.collection) continue
     for (; watcher.next < history.events.length; watcher.next++) {
       const event = history.events[watcher.next] as FakeStoreEvent
-      if (
-        !matchesRoute(watcher.route, event.collection, event.object) ||
-        (watcher.isOwnershipOnly && !event.affectsOwnership)
-      )
-        continue
+      if (!matchesRoute(watcher.route, event.collection, event.object)) continue
       const text = watcher.acceptsDeltas ? (event.deltaText ?? event.text) : event.text
       if (!watcher.sink.push(encoder.encode(text))) break
     }
@@ -268,7 +242,7 @@ function serve(ctx: Ctx, history: FakeStore, request: ApiRequest): ApiResponse {
   if (method === 'POST' && route.subresource === undefined)
     return create(ctx, history, route, namespace, body as StoredObject)
   if (route.name === undefined) {
-    if (method === 'GET') return list(history, route, request.heads === 'tied' ? hasOwnerOrDeletionState : () => true)
+    if (method === 'GET') return list(history, route)
     for (const [objectKey, object] of [...history.objects]) {
       if (matchesRoute(route, objectKey.split('/').slice(0, 2).join('/'), object))
         remove(ctx, history, objectKey, object, body as object)
@@ -325,9 +299,9 @@ function discovery(history: FakeStore, path: string): ApiResponse {
   })
 }
 
-function list(history: FakeStore, route: Route, isListed: (object: ApiObject) => boolean): ApiResponse {
+function list(history: FakeStore, route: Route): ApiResponse {
   const isIncluded = (key: string, object: ApiObject) =>
-    matchesRoute(route, key.split('/').slice(0, 2).join('/'), object) && isListed(object)
+    matchesRoute(route, key.split('/').slice(0, 2).join('/'), object)
   const items = [...history.objects].filter(([key, object]) => isIncluded(key, object))
   const limit = Number(route.query.get('limit') ?? 0)
   const start = Number(route.query.get('continue') ?? 0)

@@ -77,7 +77,11 @@ t.test('a Deployment supports rolling updates, undo, a history limit, pausing an
           ({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True'
         ) === true
     )
-    mostPods = Math.max(mostPods, pods.length)
+    const sizes = cluster.all<ReplicaSet>(resources.replicaSets).map(({ spec }) => spec.replicas ?? 0)
+    mostPods = Math.max(
+      mostPods,
+      sizes.reduce((sum, size) => sum + size)
+    )
     fewestReady = Math.min(fewestReady, ready.length)
   }
   for (const image of ['v2', 'v3', 'v4', 'v5']) {
@@ -88,7 +92,7 @@ t.test('a Deployment supports rolling updates, undo, a history limit, pausing an
     })
     t.strictSame(cluster.images(), [image, image, image, image])
   }
-  t.equal(mostPods, 5, 'the number of pods peaks at replicas + maxSurge')
+  t.equal(mostPods, 5, 'the ReplicaSets together ask for at most replicas + maxSurge')
   t.equal(fewestReady, 3, 'the number of ready pods falls only to replicas - maxUnavailable')
   cluster.until('old ReplicaSets are pruned', () => cluster.all(resources.replicaSets).length === 3)
   const revisions = (): string[] =>

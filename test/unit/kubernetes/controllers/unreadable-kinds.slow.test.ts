@@ -3,7 +3,7 @@
 
 import t from 'tap'
 import { type Resource, resources } from '../../../../lib/kubernetes/client/index.js'
-import { errorResponse } from '../client/fake-api.js'
+import { errorResponse, type FakeStore } from '../client/fake-api.js'
 import { ControllerTestCluster } from './fixture-cluster.js'
 
 const widgets: Resource = { group: 'example.com', version: 'v1', kind: 'Widget', plural: 'widgets', namespaced: true }
@@ -18,7 +18,7 @@ const failureModes = [
   { what: 'an unavailable APIService', path: '/v1', code: 503 }
 ]
 
-function start(failure?: (typeof failureModes)[number]) {
+function start(failure?: (typeof failureModes)[number], intercept?: FakeStore['intercept']) {
   const problems = new Map<string, unknown>()
   const cluster = new ControllerTestCluster({
     seed: 1,
@@ -28,7 +28,9 @@ function start(failure?: (typeof failureModes)[number]) {
   const failingPath = new RegExp(`^/apis/example.com${failure?.path}(\\?|$)`)
   cluster.history.intercept = ({ path }) =>
     failure !== undefined && failingPath.test(path) ? errorResponse(failure.code, '', 'no') : undefined
+  cluster.history.intercept = intercept ?? cluster.history.intercept
   const wait = (ms: number): void => cluster.world.run(cluster.world.nowMs + ms)
+  wait(30_000) // The garbage collector has just discovered the new kinds.
   return { cluster, wait, problemOf: (name: string) => problems.get(`control-0/${name}`) }
 }
 
@@ -61,15 +63,15 @@ t.test('all three propagation policies work while another kind is unreadable', a
 })
 
 t.test('orphan deletion waits for dependents of a kind that is slow to list', async t => {
-  const { cluster, wait } = start()
+  const throttled = errorResponse(429, 'TooManyRequests', 'later', { retryAfterSeconds: 1 })
+  const { cluster, wait } = start(undefined, ({ method, path }) =>
+    method === 'GET' && path.includes('/widgets?') ? throttled : undefined
+  )
   const owner = cluster.call(client => client.create(resources.configMaps, { metadata: objectRef('nobody') }))
   const references = ownerReferences.map(reference => ({
     ...reference,
     uid: owner.ok ? (owner.value.metadata.uid ?? '') : ''
   }))
-  const throttled = errorResponse(429, 'TooManyRequests', 'later', { retryAfterSeconds: 1 })
-  cluster.history.intercept = ({ method, path }) =>
-    method === 'GET' && path.includes('/widgets?') ? throttled : undefined
   cluster.call(client => client.create(widgets, { metadata: { ...objectRef('child'), ownerReferences: references } }))
   cluster.call(client => client.delete(resources.configMaps, objectRef('nobody'), { propagationPolicy: 'Orphan' }))
   wait(5000)

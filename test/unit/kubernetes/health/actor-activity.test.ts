@@ -12,11 +12,11 @@ t.test('an idle actor without an API client has nothing to show', async t =>
 
 t.test("a cache's lag is counted for its own kind, namespace and selectors", async t => {
   const queries = []
-  const selector = 'tier in (a,b),spec.nodeName=w1,with owners or finalizers'
+  const selector = 'tier in (a,b),spec.nodeName=w1'
   describeActivity({ ...idle, caches: [cache('Ingress.networking.k8s.io', { namespace: 'shop', selector })] }, query =>
     queries.push(query)
   )
-  const selectors = { labelSelector: 'tier in (a,b)', fieldSelector: 'spec.nodeName=w1', isOwnershipOnly: true }
+  const selectors = { labelSelector: 'tier in (a,b)', fieldSelector: 'spec.nodeName=w1' }
   t.strictSame(queries, [{ kind: 'Ingress', group: 'networking.k8s.io', namespace: 'shop', ...selectors, revision: 5 }])
 })
 

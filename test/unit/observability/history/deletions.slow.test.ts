@@ -15,7 +15,7 @@ t.test('the garbage collector says what became of the owner', async t => {
   cluster.delete(`${apps}/deployments/web`)
   t.strictSame(cluster.steps(`pod/${pod}`), [
     'You deleted Deployment web.',
-    'garbage-collector deleted ReplicaSet web-*, because its owner Deployment web did not exist.',
+    'garbage-collector deleted ReplicaSet web-*, because its owner Deployment web was gone.',
     'garbage-collector deleted the pod, because its owner ReplicaSet web-* was gone.'
   ])
   const createDependent = (name, owner, uid) => {

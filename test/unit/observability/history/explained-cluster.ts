@@ -20,7 +20,7 @@ export class ExplainedCluster extends Cluster {
         address,
         actor: manager ? 'controller' : role,
         state,
-        isLeader: leads === true
+        isLeader: leads === true && manager === undefined
       }))
   }
 

@@ -23,7 +23,7 @@ export class InformerChecker {
     this.#informer = informer
     informer.addHandler({
       add: object => this.#handleEvent('add', undefined, object),
-      update: (old, object) => this.#handleEvent('update', old, object),
+      update: (old, object) => (old === object ? undefined : this.#handleEvent('update', old, object)),
       delete: object => this.#handleEvent('delete', object, undefined)
     })
     informer.start()

@@ -2,11 +2,7 @@
 
 import t from 'tap'
 import { resources } from '../../../../../lib/kubernetes/client/index.js'
-import {
-  decideByOwners,
-  OwnerGraph,
-  type OwnerRecord
-} from '../../../../../lib/kubernetes/controllers/garbage-collector/owner-graph.js'
+import { decideByOwners, OwnerGraph } from '../../../../../lib/kubernetes/controllers/garbage-collector/owner-graph.js'
 import type { ApiObject } from '../../../../../lib/kubernetes/object/index.js'
 import { now } from './fixture-objects.js'
 
@@ -114,18 +110,6 @@ t.test('an owner reference must match the kind, apiVersion, name and namespace a
       [examined ? ['child'] : [], warned ? 1 : 0],
       `${name}, when the dependent is observed before its owner`
     )
-    const lookupGraph = new OwnerGraph()
-    lookupGraph.observe(child, resources.configMaps)
-    const found = lookupGraph.addLiveOwner(
-      objectOwnedBy('owner'),
-      resources.configMaps,
-      lookupGraph.ownerRecordOf('owner') as OwnerRecord
-    )
-    t.strictSame(
-      [found.examine, found.crossNamespace.length],
-      [examined ? ['child'] : [], warned ? 1 : 0],
-      `${name}, when the owner is fetched from the server`
-    )
   }
   const graph = new OwnerGraph()
   const reference = { apiVersion: 'v1', kind: 'Node', name: 'node', uid: 'node' }
@@ -145,83 +129,6 @@ t.test('an owner reference must match the kind, apiVersion, name and namespace a
     ['child'],
     'a dependent is examined again when its reference changes'
   )
-})
-
-t.test('the graph forgets a cached owner that may have been deleted', async t => {
-  const child = objectOwnedBy('child', [{ uid: 'owner' }])
-  const graphOf = (first: ApiObject): { graph: OwnerGraph; family: OwnerRecord } => {
-    const graph = new OwnerGraph()
-    graph.observe(first, resources.configMaps)
-    return { graph, family: graph.ownerRecordOf('owner') as OwnerRecord }
-  }
-  const childWithoutOwner = objectOwnedBy('child')
-  // Each event is applied once while the owner is being fetched, and once afterwards. `before` and `after` say whether
-  // the owner ends up in the graph in each case. `examined` lists the objects that the second case examines again.
-  const table: [
-    string,
-    (graph: OwnerGraph) => readonly string[],
-    { before: boolean; after: boolean; examined: string[] }
-  ][] = [
-    ['nothing happens', () => [], { before: true, after: true, examined: [] }],
-    [
-      'the owner is deleted',
-      graph => graph.remove('owner', 'it').examine,
-      { before: false, after: false, examined: ['child'] }
-    ],
-    [
-      'the kind of the owner is relisted',
-      graph => graph.invalidateResource('configmaps').examine,
-      { before: false, after: false, examined: ['child'] }
-    ],
-    [
-      'another kind is relisted',
-      graph => graph.invalidateResource('secrets').examine,
-      { before: false, after: true, examined: [] }
-    ],
-    [
-      'another object is deleted',
-      graph => graph.remove('other', 'other').examine,
-      { before: true, after: true, examined: [] }
-    ],
-    [
-      'the owner loses its last dependent',
-      graph => graph.observe(childWithoutOwner, resources.configMaps).examine,
-      { before: false, after: false, examined: [] }
-    ],
-    [
-      'the owner loses its dependent and regains it',
-      graph =>
-        [graph.observe(childWithoutOwner, resources.configMaps), graph.observe(child, resources.configMaps)].flatMap(
-          ({ examine }) => examine
-        ),
-      { before: false, after: false, examined: ['child'] }
-    ]
-  ]
-  for (const [name, applyEvent, { before, after, examined }] of table) {
-    const early = graphOf(child)
-    applyEvent(early.graph)
-    early.graph.addLiveOwner(objectOwnedBy('owner'), resources.configMaps, early.family)
-    t.equal(early.graph.get('owner') !== undefined, before, `${name} while the owner is being fetched`)
-    const late = graphOf(child)
-    late.graph.addLiveOwner(objectOwnedBy('owner'), resources.configMaps, late.family)
-    t.strictSame(
-      late.graph.observe(objectOwnedBy('twin', [{ uid: 'owner' }]), resources.configMaps).examine,
-      [],
-      'a later dependent uses the cached owner'
-    )
-    late.graph.remove('twin', 'twin')
-    t.strictSame(applyEvent(late.graph), examined, `the right objects are examined when ${name} after the fetch`)
-    t.equal(
-      late.graph.get('owner') !== undefined,
-      after,
-      `the owner is kept or dropped correctly when ${name} after the fetch`
-    )
-  }
-  const { graph } = graphOf(child)
-  graph.remove('child', 'child')
-  t.equal(graph.size, 0, 'the graph keeps nothing for a deleted object')
-  graph.observe(objectOwnedBy('plain'), resources.configMaps)
-  t.equal(graph.size, 0, 'the graph keeps nothing for an object without owners, dependents or finalizers')
 })
 
 t.test('a dependent is deleted only when none of its owners is alive', async t => {
