@@ -95,12 +95,17 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, ApiserverState, Ser
     // The server's flows send these messages to their own actor, to wait for the watch cache, a queue or another flow.
     fresh(ctx, { server }, read) {
       const reply = ctx.defer()
-      server.reflector.awaitFresh(reply, read?.prefix)
+      server.reflector.readRevision({ reply, prefix: read?.prefix, awaitsCache: true })
       return reply
     },
-    reach(ctx, { server }, { revision }) {
+    storeRevision(ctx, { server }, { prefix }) {
       const reply = ctx.defer()
-      server.reflector.awaitRevision(revision, reply)
+      server.reflector.readRevision({ reply, prefix, awaitsCache: false })
+      return reply
+    },
+    reach(ctx, { server }, target) {
+      const reply = ctx.defer()
+      server.reflector.waiters.add(target, reply)
       return reply
     },
     seat(ctx, { server }, { id }) {

@@ -30,29 +30,28 @@ for (const action of ['kill', 'pause', 'partition'])
       t.ok(seconds <= 60, `${seconds} s`)
     })
 
-for (const [timing, status] of [
-  ['kubernetes', 'Unknown'],
-  ['quick', 'True']
-] as const)
-  t.test(`with ${timing} timing, Ready is ${status} for a node whose API server has lost the store`, async t => {
+for (const timing of ['kubernetes', 'quick'])
+  t.test(`with ${timing} timing, Ready is Unknown for a node whose API server has lost the store`, async t => {
     const cluster = new Cluster({ nodes: 1, apiservers: 3, controllerManagers: 3, timing })
     cluster.wait(5)
     cluster.inject('partition', ['control-0', 'control-1,control-2'])
     cluster.wait(150)
     const node = JSON.parse(cluster.send('GET', '/api/v1/nodes/worker-1', undefined, 'control-1/apiserver').text)
-    t.equal(conditionOf(node, 'Ready'), status)
+    t.equal(conditionOf(node, 'Ready'), 'Unknown')
   })
 
-for (const [timing, status, secondsMin] of [
-  ['kubernetes', 504, 7],
-  ['quick', 200, 0]
-] as const)
-  t.test(`with ${timing} timing, an update gets ${status} if the store's leader has just died`, async t => {
-    const cluster = new Cluster({ nodes: 0, timing })
-    const configMaps = `${inDefault}/configmaps`
-    const created = cluster.request('POST', configMaps, { metadata: { name: 'a' } })
-    cluster.inject('kill', 'store:leader', { stayDown: true })
-    const response = cluster.send('PUT', `${configMaps}/a`, { ...created, data: { a: 'b' } })
-    t.equal(response.status, status)
-    t.ok(response.seconds >= secondsMin && response.seconds <= secondsMin + 3, `${response.seconds} s`)
-  })
+for (const [timing, seconds] of [
+  ['kubernetes', 7],
+  ['quick', 3]
+])
+  t.test(
+    `with ${timing} timing, an update gets 504 after ${seconds} s if the store's leader has just died`,
+    async t => {
+      const cluster = new Cluster({ nodes: 0, timing })
+      const configMaps = `${inDefault}/configmaps`
+      const created = cluster.request('POST', configMaps, { metadata: { name: 'a' } })
+      cluster.inject('kill', 'store:leader', { stayDown: true })
+      const response = cluster.send('PUT', `${configMaps}/a`, { ...created, data: { a: 'b' } })
+      t.hasStrict(response, { status: 504, seconds })
+    }
+  )

@@ -2,6 +2,7 @@
 // request.
 
 import { ParallelFlows } from '../../runtime/actor/index.js'
+import { integerBelow } from '../../runtime/std/index.js'
 import { AdmissionChain } from './admission/chain.js'
 import type { PluginContext } from './admission/plugin.js'
 import { podsMaxDefault } from './admission/plugins/pod-limit.js'
@@ -157,7 +158,10 @@ function createStorage(ctx: ServerContext, options: ServerOptions) {
   const catalogue: Catalogue = new Catalogue(options.kinds, { get: name => schemas.schemas.get(name) })
   const schemas = new ServedSchemas(catalogue)
   const { decoders } = schemas
-  const cache = new WatchCache(catalogue)
+  const cache = new WatchCache(catalogue, {
+    count: options.stores.length,
+    seed: integerBelow(() => ctx.random(), 2 ** 32)
+  })
   const reader: CacheReader = { ctx, catalogue, cache, gates }
   const transformer = new EncryptionTransformer(ctx, catalogue, settings.encryption?.sealings, gates)
   const store = new StoreClient(options.stores, ctx, {

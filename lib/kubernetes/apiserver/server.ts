@@ -116,7 +116,7 @@ export class ApiServer {
     this.#convertedWatches = new ConvertedWatches(this.components.registry, this.broadcast, () => this.#watchOutput)
     this.#watchOutput = {
       write: (ids, bytes, backlogBytesMax) =>
-        ctx.tell(ctx.port(httpPort), 'write', { ids, bytes, backlogBytesMax, revision: cache.revision }),
+        ctx.tell(ctx.port(httpPort), 'write', { ids, bytes, backlogBytesMax, revision: cache.newestRevision }),
       end(ids) {
         ctx.tell(ctx.port(httpPort), 'end', { ids })
         for (const id of ids) server.cancelHttpRequest(id)
@@ -127,13 +127,7 @@ export class ApiServer {
         return ctx.clusterMs
       }
     }
-    this.reflector = new CacheReflector(cache, store, {
-      get nowMs() {
-        return ctx.nowMs
-      },
-      run: flow => ctx.run(flow),
-      answer: (deferredReply, outcome) => ctx.reply(deferredReply, outcome),
-      log: (event, fields) => ctx.log(event, fields),
+    this.reflector = new CacheReflector(ctx, cache, store, {
       onLoadProgress: loadedBytes => ctx.show({ ready: false, loadedBytes }),
       onChanged(changes) {
         for (const [cacher, events] of changes) server.broadcast.publish(cacher, events, server.#watchOutput)

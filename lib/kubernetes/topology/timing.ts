@@ -14,7 +14,7 @@ export type TimingName = (typeof timingNames)[number]
 interface Timing {
   readonly restart?: RestartTimes
 
-  readonly store?: { readonly electionTimeoutMs: number; readonly reportsDeadLeader: boolean }
+  readonly store?: { readonly electionTimeoutMs: number; readonly requestTimeoutBaseMs: number }
   readonly storeClient?: Partial<StoreClientTiming>
 
   readonly client?: Partial<ClientTiming>
@@ -27,12 +27,13 @@ interface Timing {
 }
 
 const unlimited = { qps: -1 }
+/** Shorter timeouts of the store would fail requests on a busy machine. */
+const requestTimeoutBaseMs = 2_000
 const quickClient = {
   // An informer needs two waits to recover, and both fit into the 30 s for which a test waits by default.
   informerBackOffMsMax: 5_000,
   // Without a rate limit, thousands of writes at once would be rejected or time out.
-  writesInFlightMax: 64,
-  leavesUnreadyServer: true
+  writesInFlightMax: 64
 }
 
 const timings: Readonly<Record<TimingName, Timing>> = {
@@ -41,8 +42,14 @@ const timings: Readonly<Record<TimingName, Timing>> = {
     restart: { waitMs: 0, startupMs: {}, apiserverWarmUpMs: 0 },
 
     // A shorter timeout would need more heartbeats, and a busy machine would cause elections.
-    store: { electionTimeoutMs: 500, reportsDeadLeader: true },
-    storeClient: { resendAfterMs: 1_000 },
+    store: { electionTimeoutMs: 500, requestTimeoutBaseMs },
+    storeClient: {
+      requestTimeoutBaseMs,
+      keepaliveMs: 2_000,
+      keepaliveTimeoutMs: 4_000,
+      connectTimeoutMs: 4_000,
+      progressPeriodMs: 0
+    },
 
     client: { ...unlimited, ...quickClient },
 
@@ -57,7 +64,6 @@ const timings: Readonly<Record<TimingName, Timing>> = {
       parallelPullsMax: 1_000,
       registryRate: { qps: -1, burst: 0 },
       standInPullMs: 0,
-      sharedStatusCheckMs: 60_000,
       metricsResolutionMs: 0
     },
     nodeCpu: { isFree: true },

@@ -124,7 +124,7 @@ export class Gateway {
 
   constructor(ctx: EtcdContext, options: GatewayOptions) {
     const { store, cluster, descriptor, electionTimeoutMs = electionTimeoutMsDefault } = options
-    this.#requestTimeoutMs = requestTimeoutMsOf(electionTimeoutMs)
+    this.#requestTimeoutMs = requestTimeoutMsOf({ electionTimeoutMs })
     this.leaderlessTimeoutMs = leaderlessElectionsMax * electionTimeoutMs
     this.ctx = ctx
     this.options = options

@@ -23,8 +23,8 @@ export interface MemberConfig {
   /** A tick of Raft is one heartbeat interval. */
   readonly heartbeatIntervalMs?: number
   readonly electionTimeoutMs?: number
-  /** Makes a write that is forwarded to a dead leader fail at once. etcd drops it, and lets its client time out. */
-  readonly reportsDeadLeader?: boolean
+  /** The part of a request's timeout that allows for queues and disks. */
+  readonly requestTimeoutBaseMs?: number
   readonly raft?: Partial<
     Omit<RaftConfig, 'random' | 'membership' | 'heartbeatTicks' | 'electionTicks' | 'electionJitterTicks'>
   >

@@ -1,5 +1,6 @@
 // This module defines the interface that the apiserver requires of a store.
 
+export { resourceOfKey, type Sharding, selectShard, shardOfKey, type WatchShard } from './shards.js'
 export type {
   StoreAccess,
   StoreAuthChange,
@@ -40,4 +41,8 @@ export {
   type StoreWatch,
   type StoreWatchBatch
 } from './store-protocol.js'
-export { electionTimeoutMsDefault, heartbeatIntervalMsDefault, requestTimeoutMsOf } from './timing.js'
+export {
+  electionTimeoutMsDefault,
+  heartbeatIntervalMsDefault,
+  requestTimeoutMsOf
+} from './timing.js'

@@ -12,6 +12,7 @@
 // roles changed in the meantime, and the request can be retried.
 
 import type { Ref, Stream } from '../../runtime/actor/index.js'
+import type { WatchShard } from './shards.js'
 import type {
   StoreAuthRequest,
   StoreAuthResponse,
@@ -285,6 +286,8 @@ export interface StoreWatch {
    * the watcher less often under load.
    */
   readonly restMs?: number | undefined
+  /** Leaves out the events of other shards. A batch that has only those still reports its revision. */
+  readonly shard?: WatchShard | undefined
   /** A name that `requestProgress` uses to select watches, such as all those of one client stream. */
   readonly group?: string | undefined
 }

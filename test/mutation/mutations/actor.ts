@@ -26,8 +26,8 @@ export const actorMutations: readonly Mutation[] = [
     file: 'lib/runtime/actor/faulty-links.ts',
     replace: [
       [
-        'return this.#links.has(linkKeyOf(from, to)) || this.#isBlocked(from, to) ||',
-        'return this.#links.has(linkKeyOf(from, to)) || this.#isBlocked(from, to) &&'
+        'return this.#links.has(linkKeyOf(from, to)) || this.isBlocked(from, to) ||',
+        'return this.#links.has(linkKeyOf(from, to)) || this.isBlocked(from, to) &&'
       ]
     ],
     workload: 'connections',

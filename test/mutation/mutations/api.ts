@@ -10,8 +10,8 @@ export const apiMutations: readonly Mutation[] = [
     file: 'lib/kubernetes/apiserver/storage/watch-cache/reflector.ts',
     replace: [
       [
-        '      for (const deferredReply of waiters) this.awaitRevision(',
-        '      if (this.ready) this.#cache.revision = Math.max(this.#cache.revision, outcome.value.revision)\n      for (const deferredReply of waiters) this.awaitRevision('
+        '      this.#observeRevision(revision, cachedRevision)\n',
+        '      if (this.ready) for (const shard of this.#cache.shards) shard.revision = Math.max(shard.revision, revision)\n'
       ]
     ],
     workload: 'apiservers',
@@ -27,8 +27,8 @@ export const apiMutations: readonly Mutation[] = [
     name: 'the cache resumes its watch one revision late',
     modelledOn:
       'Kubernetes [#123072](https://github.com/kubernetes/kubernetes/issues/123072), the watch cache lost events',
-    file: 'lib/kubernetes/apiserver/storage/watch-cache/reflector.ts',
-    replace: [['const startRevision = this.#cache.revision + 1', 'const startRevision = this.#cache.revision + 2']],
+    file: 'lib/kubernetes/apiserver/storage/watch-cache/shard-watch.ts',
+    replace: [['this.#shard.revision + 1', 'this.#shard.revision + 2']],
     workload: 'cluster',
     caught: { seeds: 3, of: 6 },
     seedsMax: 20,
@@ -59,8 +59,8 @@ export const apiMutations: readonly Mutation[] = [
     file: 'lib/kubernetes/apiserver/verbs/watch.ts',
     replace: [
       [
-        '? registry.cache.revision : parseRevision(options.version)',
-        '? registry.cache.revision : Math.max(registry.cache.revision, parseRevision(options.version))'
+        '? call.cacher.revision : parseRevision(options.version)',
+        '? call.cacher.revision : Math.max(call.cacher.revision, parseRevision(options.version))'
       ]
     ],
     workload: 'apiservers',
@@ -127,8 +127,8 @@ export const apiMutations: readonly Mutation[] = [
     file: 'lib/kubernetes/apiserver/storage/watch-cache/reflector.ts',
     replace: [
       [
-        '    this.#freshnessWaiters.push(deferredReply)\n  }',
-        '    if (this.ready) return this.#callbacks.answer(deferredReply, { revision: this.#cache.revision })\n    this.#freshnessWaiters.push(deferredReply)\n  }'
+        '    this.#requests.push(request)\n',
+        '    if (this.ready) return this.#ctx.reply(request.reply, { revision: this.#cache.revision })\n    this.#requests.push(request)\n'
       ]
     ],
     workload: 'apiservers',
@@ -140,16 +140,11 @@ export const apiMutations: readonly Mutation[] = [
     ]
   },
   {
-    name: 'the watch cache serves stale reads after it reconnects',
+    name: 'a consistent read does not wait for a watch cache that is behind',
     modelledOn:
       'Kubernetes [#60478](https://github.com/kubernetes/kubernetes/pull/60478), a watch cache that is behind after its member of etcd failed',
-    file: 'lib/kubernetes/apiserver/storage/watch-cache/reflector.ts',
-    replace: [
-      [
-        '      const source = opened.value\n',
-        '      const source = opened.value\n      for (const { deferredReply } of this.#revisionWaiters.splice(0)) this.#callbacks.answer(deferredReply, { revision: this.#cache.revision })\n'
-      ]
-    ],
+    file: 'lib/kubernetes/apiserver/storage/watch-cache/revision-waiters.ts',
+    replace: [['revision > 0 && revision >= target.revision', 'revision > 0']],
     workload: 'apiservers',
     caught: { seeds: 8, of: 16 },
     seedsMax: 10,

@@ -24,12 +24,7 @@ export const controllerMutations: readonly Mutation[] = [
     modelledOn:
       'Kubernetes [#115658](https://github.com/kubernetes/kubernetes/issues/115658), an informer that misses deletions on a relist',
     file: 'lib/kubernetes/client/informer.ts',
-    replace: [
-      [
-        '    for (const key of [...this.#store.keys()]) if (!present.has(key)) this.#remove(key, undefined)\n',
-        "    if (present.size < 0) this.#remove('', undefined)\n"
-      ]
-    ],
+    replace: [['if (!listed.has(key)) this.#remove', 'if (listed.size < 0) this.#remove']],
     workload: 'informers',
     caught: { seeds: 2, of: 4 },
     seedsMax: 10,
@@ -39,15 +34,12 @@ export const controllerMutations: readonly Mutation[] = [
     ]
   },
   {
-    name: 'an informer repeats notifications for unchanged objects when it relists',
+    name: 'an informer reports unchanged objects as added when it relists',
     modelledOn:
       'client-go’s [informers](https://pkg.go.dev/k8s.io/client-go/tools/cache#SharedInformer): a client’s handlers are notified of the states of an object in order',
     file: 'lib/kubernetes/client/informer.ts',
     replace: [
-      [
-        '!isNewer(object, old) && !(isListed && isNewer(old, object))) return',
-        '!isListed && isNewer(old, object)) return'
-      ]
+      ['else this.#reportUnchanged(old)', 'else for (const handler of this.#handlers) handler.add?.(old, false)']
     ],
     workload: 'informers',
     caught: { seeds: 4, of: 4 },
@@ -58,8 +50,10 @@ export const controllerMutations: readonly Mutation[] = [
     name: 'a controller does not wait for its own writes to reach its cache',
     modelledOn:
       'KubeRay [#715](https://github.com/ray-project/kuberay/issues/715), more pods than asked for, from a cache that was behind',
-    file: 'lib/kubernetes/client/unobserved-write-tracker.ts',
-    replace: [['first.sequence <= sequence', 'first.sequence < 0']],
+    file: 'lib/kubernetes/client/expectations.ts',
+    replace: [
+      ['unobserved === undefined || this.#prune(unobserved)', 'unobserved === undefined || unobserved.length >= 0']
+    ],
     workload: 'rollouts',
     caught: { seeds: 4, of: 4 },
     seedsMax: 20,

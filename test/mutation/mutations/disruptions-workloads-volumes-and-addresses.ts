@@ -62,13 +62,8 @@ export const managedKindMutations: readonly Mutation[] = [
     name: 'the DaemonSet controller does not wait for created pods to reach its cache',
     modelledOn:
       'KubeRay [#715](https://github.com/ray-project/kuberay/issues/715), as a DaemonSet: two pods on a node, from a cache that was behind',
-    file: 'lib/kubernetes/controllers/controller-framework.ts',
-    replace: [
-      [
-        '!this.#writes.isObserved(writeSequence)',
-        "!this.ctx.self.endsWith('/daemonset-controller') && !this.#writes.isObserved(writeSequence)"
-      ]
-    ],
+    file: 'lib/kubernetes/controllers/daemon-set/daemon-set.ts',
+    replace: [['this.#expectations.areMet(', 'Boolean(']],
     workload: 'jobsAndDaemonSets',
     caught: { seeds: 2, of: 9 },
     seedsMax: 25,

@@ -14,11 +14,13 @@ import type { OpenRequest } from './request-history-entry.js'
 export interface ServerProtocol extends ApiProtocol, CpuProtocol, HttpOwner, JoinProtocol {
   /**
    * Replies once the cache includes every write that was acknowledged before this request. Rejects if the store cannot
-   * confirm its revision. `prefix` names the resource whose connection to the store is used.
+   * confirm its revision. With a `prefix`, only the cache of that resource has to include them.
    */
   fresh(read?: { readonly prefix: string }): CacheRevision
+  /** Replies with the revision for which `fresh` would wait. */
+  storeRevision(read: { readonly prefix: string }): CacheRevision
   /** Replies once the cache has reached the revision. */
-  reach(target: CacheRevision): CacheRevision
+  reach(target: CacheTarget): CacheRevision
   /** The supervisor sends this when nodes are added or removed. It is rejected while the server is starting. */
   revise(args: { readonly nameServer?: NameServer; readonly hasNodes?: boolean }): Record<string, never>
   /**
@@ -67,9 +69,15 @@ export interface CacheRevision {
   readonly revision: number
 }
 
+export interface CacheTarget extends CacheRevision {
+  /** The key prefix of the one resource that has to reach the revision. */
+  readonly prefix?: string | undefined
+  /** If this is set, the changes of other resources do not count. */
+  readonly isOwn?: boolean
+}
+
 /** Describes an open watch, for users who inspect the cluster. */
 export interface WatchDescription {
-  readonly isTied?: boolean
   /** The watcher's actor address, or that of the HTTP port for an HTTP watch. */
   readonly from: string
   /**

@@ -15,7 +15,7 @@ import type { CacheReflector } from '../storage/watch-cache/reflector.js'
 import { admitConnection } from '../subresources/connect-options.js'
 import type { RoutedCall, SubresourceHandler } from '../subresources/handlers.js'
 import { serveVerb } from '../verbs/serve-verb.js'
-import { awaitRevision } from '../verbs/wait-for-resource-version.js'
+import { awaitAllKinds } from '../verbs/wait-for-resource-version.js'
 import { findVirtualResource, serveVirtualResource } from '../virtual/virtual-resources.js'
 import { Exchange } from './filter.js'
 import { buildResourceCall, type RoutingDependencies, rerouteIfKindChanged } from './routing.js'
@@ -55,7 +55,7 @@ function* serveUnary(deps: DispatchDependencies, exchange: Exchange, serve: Serv
     }
     if (call?.target.verb === 'deletecollection' && call.resource.kind.schema !== undefined) {
       // Unlike a read, a deletion cannot be repeated, so it first learns whether the CRD has changed.
-      yield* awaitRevision(deps.registry, undefined, call)
+      yield* awaitAllKinds(deps.registry, call)
       call = { ...rerouteIfKindChanged(deps, exchange, call), body: call.body, contentType: call.contentType }
     }
     if (call === undefined) reply = yield* serveUnstored(deps, exchange, incoming, serve, warnings)

@@ -12,8 +12,7 @@ import {
   checkWatchFormat,
   internalClientFormat,
   metadataOnlyFormat,
-  negotiate,
-  ownedOrFinalizedFormat
+  negotiate
 } from '../request/content-negotiation.js'
 import { bodyBytesMax, type IncomingRequest } from '../request/incoming-request.js'
 import { isLongRunning, type RequestTarget, type ResourceRequest } from '../request/request-info.js'
@@ -104,12 +103,7 @@ export function buildResourceCall(
     requested.verb === 'watch' || isForwarded || isRelayed ? Number.POSITIVE_INFINITY : parseTimeoutMs(query)
   const verbTimeoutMs =
     singleWriteVerbs.has(requested.verb) && !isForwarded && !isRelayed ? writeTimeoutMs : Number.POSITIVE_INFINITY
-  const form =
-    incoming.heads === 'tied'
-      ? ownedOrFinalizedFormat
-      : incoming.heads === true
-        ? metadataOnlyFormat
-        : internalClientFormat
+  const form = incoming.heads === true ? metadataOnlyFormat : internalClientFormat
   const internalFormat = incoming.light ? lightFormatOf(form) : form
   const accepted =
     incoming.isInternal || isText

@@ -145,7 +145,7 @@ function messageChannel(
     while (!listener.sink.push(bytes)) if (!(yield* waitForCredit(listener.sink))) return false
     return true
   }
-  const watchRequest = { from, text: `GET ${incoming.url}`, isTied: incoming.heads === 'tied' }
+  const watchRequest = { from, text: `GET ${incoming.url}` }
   const close: WatchChannel['close'] = how =>
     listener.sink.end(how === 'end' ? undefined : failIndefinitely('reset', 'the stream was reset'))
   return {

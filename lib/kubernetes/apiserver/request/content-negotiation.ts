@@ -20,8 +20,6 @@ export interface NegotiatedFormat {
   readonly includesItemTypeMeta?: boolean
   /** True if only the metadata of objects is returned. */
   readonly heads?: boolean
-  /** True if only objects with an owner reference or a finalizer are returned. */
-  readonly tied?: boolean
   /** True if objects may omit `managedFields` and watch events may contain only the changed fields. */
   readonly light?: boolean
 }
@@ -54,8 +52,6 @@ const formatByMediaType = new Map<string, WireFormat>([
 export const internalClientFormat: NegotiatedFormat = { ...defaultFormat, includesItemTypeMeta: true }
 /** The format for in-process components that cache only metadata. */
 export const metadataOnlyFormat: NegotiatedFormat = { ...internalClientFormat, heads: true }
-/** The format for in-process components that need only the objects with an owner or a finalizer. */
-export const ownedOrFinalizedFormat: NegotiatedFormat = { ...metadataOnlyFormat, tied: true }
 
 /**
  * Returns the supported format that the client prefers most, or throws 406 if there is none. Protobuf is not available

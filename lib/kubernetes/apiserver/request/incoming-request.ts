@@ -25,8 +25,8 @@ export interface IncomingRequest {
   readonly from: string | undefined
   readonly why: Attribution | undefined
   /**
-   * Options of in-process requests. `heads` means that the objects' metadata is enough, and its value 'tied' also
-   * selects only objects with an owner or finalizer. `light` marks a request from an informer.
+   * Options of in-process requests. `heads` means that the objects' metadata is enough, and `light` marks a request
+   * from an informer.
    */
   readonly heads?: ApiRequest['heads'] | undefined
   readonly light: boolean

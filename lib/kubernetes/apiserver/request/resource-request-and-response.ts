@@ -94,8 +94,8 @@ export interface HistoryRecord {
 /** The work of a request that only its handler can measure (see cpu/priced-request.ts). Each flow waits for a core. */
 export interface RequestWork {
   readonly encoding: Encoding
-  /** Charges for the items of a list, or the initial ones of a watch. Equal selections have the same key. */
-  sendItems(entries: readonly CacheEntry[], skippedCount: number, selectionKey: string): Flow<void>
+  /** Charges for the items of a list, or the initial ones of a watch. */
+  sendItems(entries: readonly CacheEntry[], skippedCount: number): Flow<void>
   /** Charges for the past events with which a watch begins. */
   sendEvents(count: number, jsonBytes: number): Flow<void>
   /** Charges for one attempt to write an object. The size is undefined for a deletion. */

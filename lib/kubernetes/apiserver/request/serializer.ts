@@ -62,8 +62,8 @@ export class ResponseSerializer {
     this.accepted = accepted
     this.#protobuf = accepted.form === 'protobuf' ? protobuf : undefined
     this.isRaw = accepted.shape === 'object' && resource.convert === undefined
-    const { form, heads, tied, light } = accepted
-    this.variant = (form === 'protobuf' ? 1 : 0) + (heads ? 2 : 0) + (tied ? 4 : 0) + (light ? 8 : 0)
+    const { form, heads, light } = accepted
+    this.variant = (form === 'protobuf' ? 1 : 0) + (heads ? 2 : 0) + (light ? 4 : 0)
   }
 
   /** Serializers with the same key produce the same output. */

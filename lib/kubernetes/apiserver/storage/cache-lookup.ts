@@ -20,7 +20,7 @@ export function* findEntry(
 ): Flow<CacheEntry | undefined> {
   const entry = cachedEntry(reader, kind, name, namespace)
   if (entry !== undefined) return entry
-  yield* ask(reader.ctx.self, freshTimeoutMs, 'fresh')
+  yield* ask(reader.ctx.self, freshTimeoutMs, 'fresh', { prefix: reader.cache.cacherOf(kind).prefix })
   return cachedEntry(reader, kind, name, namespace)
 }
 

@@ -33,9 +33,9 @@ export class KeyedQueue {
 
   /**
    * Waits until all earlier holders have finished and the cache contains their writes. The caller must pass the ticket
-   * to `release` afterwards.
+   * to `release` afterwards. With a `prefix`, only the cache of that resource has to contain them.
    */
-  *acquire(name: string): Flow<QueueTicket> {
+  *acquire(name: string, prefix?: string): Flow<QueueTicket> {
     const ticket: Waiter = { id: ++this.#lastId, line: name }
     const queue = this.#queueOf(name)
     queue.waiters.push(ticket)
@@ -47,7 +47,7 @@ export class KeyedQueue {
       }
       const { revision } = queue
       if (revision === Number.POSITIVE_INFINITY) yield* ask(this.#ctx.self, freshTimeoutMs, 'fresh')
-      else if (revision > 0) yield* ask(this.#ctx.self, freshTimeoutMs, 'reach', { revision })
+      else if (revision > 0) yield* ask(this.#ctx.self, freshTimeoutMs, 'reach', { revision, prefix })
       queue.revision = 0
       isAcquired = true
     } finally {

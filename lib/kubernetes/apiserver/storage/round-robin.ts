@@ -4,8 +4,9 @@
 // member of three stalls a third of the requests. Upstream has a client for each resource. Each takes its own turns,
 // and finds out for itself that a member is silent.
 //
-// Here all resources share one connection to each member, which has gRPC's keepalive. In addition, a resource stops
-// using a member that has left its request unacknowledged for too long, as a socket with TCP_USER_TIMEOUT does.
+// Here all resources share one connection to each member, which has gRPC's keepalive. A paused member is given up only
+// when its ping times out. If its machine does not even acknowledge a request, that resource stops using the member
+// sooner, as a socket with TCP_USER_TIMEOUT does.
 
 import {
   Connection,
@@ -15,24 +16,21 @@ import {
   type Outcome,
   sleep
 } from '../../../runtime/actor/index.js'
-import { recoveringDetail, type StorageProtocol, type StoreRef } from '../../../store/storage/index.js'
+import { recoveringDetail, resourceOfKey, type StorageProtocol, type StoreRef } from '../../../store/storage/index.js'
 
 export type StoreConnection = Connection<StorageProtocol>
 export type SendToStore<T> = (connection: StoreConnection, timeoutMs: number) => Flow<Outcome<T>>
-export type StoreClientContext = Pick<Context<unknown>, 'nowMs' | 'run'>
+export type StoreClientContext = Pick<Context<unknown>, 'nowMs' | 'run' | 'disconnect' | 'isAcknowledgedBy'>
 
 interface Member {
   readonly connection: StoreConnection
   /** When each resource stops using the member, unless that has responded since `sentMs`. */
   readonly closings: Map<string, { readonly sentMs: number; readonly atMs: number }>
   isReconnecting: boolean
+  /** The number of requests that have timed out, and wait to hear from the member. */
+  overdueCount: number
 }
 
-/**
- * These are keepaliveTime, keepaliveTimeout and dialTimeout in storagebackend/factory/etcd3.go. gRPC also makes the
- * second the socket's TCP_USER_TIMEOUT.
- */
-const keepalive: Keepalive = { keepaliveMs: 30_000, keepaliveTimeoutMs: 10_000, connectTimeoutMs: 20_000 }
 const neverMs = Number.POSITIVE_INFINITY
 const allResources = '*'
 const leaderPollMs = { min: 5, max: 100 }
@@ -40,14 +38,14 @@ const resourcesMax = 1_000
 
 export class RoundRobin {
   readonly #ctx: StoreClientContext
-  readonly #failsOverAtOnce: boolean
+  readonly #keepalive: Keepalive
   readonly #members = new Map<StoreRef, Member>()
   readonly #nextIndexes = new Map<string, number>()
 
-  /** With `failsOverAtOnce`, all resources leave a silent member when the first request to it times out. */
-  constructor(ctx: StoreClientContext, failsOverAtOnce: boolean) {
+  /** gRPC also makes the keepalive's timeout the socket's TCP_USER_TIMEOUT. */
+  constructor(ctx: StoreClientContext, keepalive: Keepalive) {
     this.#ctx = ctx
-    this.#failsOverAtOnce = failsOverAtOnce
+    this.#keepalive = keepalive
   }
 
   connectionTo(store: StoreRef): StoreConnection {
@@ -59,7 +57,7 @@ export class RoundRobin {
    */
   pick(stores: readonly StoreRef[], key: string, failed: StoreRef | undefined): StoreRef {
     if (stores.length === 1) return stores[0] as StoreRef
-    const resource = resourceOf(key)
+    const resource = resourceOfKey(key)
     const members = this.#connectedOrAll(stores, resource)
     const failedIndex = failed === undefined ? -1 : members.indexOf(failed)
     const turn = failedIndex >= 0 ? failedIndex + 1 : this.#takeTurn(resource, members.length)
@@ -78,14 +76,16 @@ export class RoundRobin {
     deadlineMs: number,
     send: SendToStore<T>
   ): Flow<Outcome<T>> {
-    const resource = resourceOf(key)
+    const resource = resourceOfKey(key)
     const member = this.#memberOf(store)
     const { nowMs } = this.#ctx
     const closedMs = closedMsOf(member, resource)
-    const untilMs = Math.min(nowMs + timeoutMs, deadlineMs, closedMs > nowMs ? closedMs : neverMs)
+    const timeoutAtMs = member.overdueCount > 0 ? neverMs : nowMs + timeoutMs
+    const untilMs = Math.min(timeoutAtMs, deadlineMs, closedMs > nowMs ? closedMs : neverMs)
     for (let pollMs = leaderPollMs.min; ; pollMs = Math.min(2 * pollMs, leaderPollMs.max)) {
       const sentMs = this.#ctx.nowMs
-      closeUnlessHeard(member, resource, sentMs, sentMs + keepalive.keepaliveTimeoutMs)
+      if (!this.#ctx.isAcknowledgedBy(store))
+        closeUnlessHeard(member, resource, sentMs, sentMs + this.#keepalive.keepaliveTimeoutMs)
       const outcome = yield* send(member.connection, Math.max(1, untilMs - sentMs))
       if (isTimeout(outcome)) yield* this.#awaitClose(member, resource, sentMs, deadlineMs)
       else if (!outcome.ok && member.connection.state === 'closed') member.closings.clear() // It is dead, not silent.
@@ -96,18 +96,22 @@ export class RoundRobin {
 
   *#awaitClose(member: Member, resource: string, sentMs: number, deadlineMs: number): Flow<void> {
     if (member.connection.heardMs >= sentMs) return // The member is only slow.
-    if (this.#failsOverAtOnce) return closeUnlessHeard(member, allResources, sentMs, this.#ctx.nowMs)
-    const waitMs =
-      Math.min(closedMsOf(member, resource), sentMs + keepalive.keepaliveTimeoutMs, deadlineMs) - this.#ctx.nowMs
-    if (waitMs > 0) yield* sleep('monotonic', waitMs)
+    const waitMs = Math.min(closedMsOf(member, resource), deadlineMs) - this.#ctx.nowMs
+    if (waitMs <= 0) return
+    member.overdueCount++
+    try {
+      yield* member.connection.awaitResponse(waitMs)
+    } finally {
+      member.overdueCount--
+    }
   }
 
   #memberOf(store: StoreRef): Member {
     const existing = this.#members.get(store)
     if (existing !== undefined) return existing
     const onGivenUp = (): void => closeUnlessHeard(member, allResources, this.#ctx.nowMs, this.#ctx.nowMs)
-    const connection = new Connection(this.#ctx, store, keepalive, onGivenUp)
-    const member: Member = { connection, closings: new Map(), isReconnecting: false }
+    const connection = new Connection(this.#ctx, store, this.#keepalive, onGivenUp)
+    const member: Member = { connection, closings: new Map(), isReconnecting: false, overdueCount: 0 }
     this.#members.set(store, member)
     return member
   }
@@ -158,6 +162,3 @@ const lacksLeader = (outcome: Outcome<unknown>): boolean =>
   outcome.error.definite &&
   outcome.error.code === 'no leader' &&
   outcome.error.detail !== recoveringDetail
-
-/** Returns the segment after `/registry/`, which names a resource or its group. */
-const resourceOf = (key: string): string => key.split('/', 3)[2] ?? ''

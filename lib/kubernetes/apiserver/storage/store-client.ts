@@ -6,9 +6,9 @@
 // - Objects are encrypted and decrypted here (see encryption/), and large ones are compressed before they are sent
 //   (lib/runtime/std/compressed-value.ts).
 // - If membership can change, the client rediscovers the members after all of them have failed.
-// - Requests take turns among the members (see round-robin.ts). A watch stays with one member until that fails.
+// - Requests take turns among the members (see round-robin.ts).
 
-import { type Failure, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
+import { type Failure, type Flow, type Keepalive, type Outcome, sleep } from '../../../runtime/actor/index.js'
 import { packValue } from '../../../runtime/std/index.js'
 import type {
   StoreEvent,
@@ -33,8 +33,6 @@ const nonRetryableCodes = new Set([
   ...['request too large', 'too many ops', 'duplicate key', 'empty key', 'key not found', 'lease not found']
 ])
 
-/** The wait before a request is resent doubles in each round up to this limit, because all members may be slow. */
-const resendAfterMsMax = 8_000
 const retryDelayMs = 10
 const retryDelayMsMax = 200
 
@@ -50,11 +48,21 @@ interface KeyRange {
 /** Discovers the store's current members. Returns an empty list if they are unknown. */
 export type FindStores = () => Flow<readonly StoreRef[]>
 
-export interface StoreClientTiming {
+export interface StoreClientTiming extends Keepalive {
   /** The store's election timeout, from which etcd derives how long a request may wait at a member. */
   readonly electionTimeoutMs: number
-  /** If set, a request that is safe to resend goes to the next member after this time, and a silent member is left. */
-  readonly resendAfterMs: number
+  readonly requestTimeoutBaseMs?: number
+  /** The shortest time between two requests for the progress of one resource's watch. */
+  readonly progressPeriodMs: number
+}
+
+/** These are the values of storagebackend/factory/etcd3.go and storage/cacher/progress. */
+const timingDefaults: StoreClientTiming = {
+  keepaliveMs: 30_000,
+  keepaliveTimeoutMs: 10_000,
+  connectTimeoutMs: 20_000,
+  electionTimeoutMs: electionTimeoutMsDefault,
+  progressPeriodMs: 100
 }
 
 interface StoreClientOptions {
@@ -76,21 +84,18 @@ export class StoreClient {
   #stores: readonly StoreRef[]
   /** The cost of the reads that the cache has spared the store, and that upstream would have sent to etcd. */
   sparedReadsMs = 0
-  #currentIndex = 0
+  readonly timing: StoreClientTiming
   #isDiscovering = false
   readonly #roundRobin: RoundRobin
-  readonly #requestTimeoutMs: number
-  readonly #resendAfterMs: number | undefined
 
   constructor(stores: readonly StoreRef[], ctx: StoreClientContext, options: StoreClientOptions = {}) {
-    const { find, transformer, timing = {} } = options
+    const { find, transformer, timing } = options
     this.#transformer = transformer
     this.#stores = stores
     this.#ctx = ctx
     this.#find = find
-    this.#roundRobin = new RoundRobin(ctx, timing.resendAfterMs !== undefined)
-    this.#requestTimeoutMs = requestTimeoutMsOf(timing.electionTimeoutMs ?? electionTimeoutMsDefault)
-    this.#resendAfterMs = timing.resendAfterMs
+    this.timing = { ...timingDefaults, ...timing }
+    this.#roundRobin = new RoundRobin(ctx, this.timing)
   }
 
   /**
@@ -109,25 +114,19 @@ export class StoreClient {
     return this.#stores.length > 1
   }
 
-  /** Whether a client's update may be resent after an unknown outcome. Upstream fails it. */
-  get resendsUpdates(): boolean {
-    return this.#resendAfterMs !== undefined
-  }
-
-  /** The member that serves watches. */
-  get current(): StoreRef {
-    return this.#stores[this.#currentIndex % this.#stores.length] as StoreRef
+  memberAt(index: number): StoreRef {
+    return this.#stores[index % this.#stores.length] as StoreRef
   }
 
   connectionTo(store: StoreRef): StoreConnection {
     return this.#roundRobin.connectionTo(store)
   }
 
-  /** Moves watches to the next member if `failed` is still the current one. */
-  failOver(failed: StoreRef): void {
-    if (this.current !== failed) return
-    this.#currentIndex = (this.#currentIndex + 1) % this.#stores.length
-    if (this.#currentIndex === 0) this.#startDiscovery()
+  /** Returns the member to which a watch moves from one that has failed. */
+  memberAfter(failed: StoreRef): StoreRef {
+    const index = this.#stores.indexOf(failed) + 1
+    if (index === this.#stores.length) this.#startDiscovery()
+    return this.memberAt(index)
   }
 
   #startDiscovery(): void {
@@ -136,25 +135,16 @@ export class StoreClient {
     this.#ctx.run(this.#rediscoverMembers(this.#find))
   }
 
-  *#attempt<T>(
-    store: StoreRef,
-    key: string,
-    timeoutMs: number,
-    deadlineMs: number,
-    send: SendToStore<T>
-  ): Flow<Outcome<T>> {
-    const outcome = yield* this.#roundRobin.send(store, key, timeoutMs, deadlineMs, send)
-    if (!outcome.ok && outcome.error.code === 'timeout') this.failOver(store)
-    return outcome
+  /** If there is no other member to switch to afterwards, the attempt gets all the remaining time. */
+  #attempt<T>(store: StoreRef, key: string, deadlineMs: number, send: SendToStore<T>): Flow<Outcome<T>> {
+    const timeoutMs = this.hasSeveralMembers ? requestTimeoutMsOf(this.timing) : Number.POSITIVE_INFINITY
+    return this.#roundRobin.send(store, key, timeoutMs, deadlineMs, send)
   }
 
   *#rediscoverMembers(find: FindStores): Flow<void> {
     const found = yield* find()
     this.#isDiscovering = false
-    if (found.length === 0) return
-    const { current } = this
-    this.#stores = found
-    this.#currentIndex = Math.max(0, found.indexOf(current))
+    if (found.length > 0) this.#stores = found
   }
 
   /**
@@ -267,9 +257,8 @@ export class StoreClient {
     const send: SendToStore<StoreTxnResponse> = (store, timeoutMs) => store.ask(timeoutMs, 'txn', encrypted)
     let store: StoreRef | undefined
     for (let tries = 1; ; tries++) {
-      const timeoutMs = this.#attemptTimeoutMs(tries, repeatable)
       store = this.#roundRobin.pick(this.#stores, key, store)
-      const outcome = yield* this.#attempt(store, key, timeoutMs, deadlineMs, send)
+      const outcome = yield* this.#attempt(store, key, deadlineMs, send)
       if (outcome.ok) {
         const { succeeded, revision } = outcome.value
         return {
@@ -298,24 +287,10 @@ export class StoreClient {
     let store: StoreRef | undefined
     for (let tries = 1; ; tries++) {
       store = this.#roundRobin.pick(this.#stores, key, store)
-      const outcome: Outcome<T> = yield* this.#attempt(
-        store,
-        key,
-        this.#attemptTimeoutMs(tries, true),
-        deadlineMs,
-        send
-      )
+      const outcome: Outcome<T> = yield* this.#attempt(store, key, deadlineMs, send)
       if (outcome.ok || nonRetryableCodes.has(outcome.error.code)) return outcome
       if (!(yield* this.#backOff(tries, deadlineMs))) return outcome
     }
-  }
-
-  /** If there is no other member to switch to afterwards, the attempt gets all the remaining time. */
-  #attemptTimeoutMs(tries: number, mayResend: boolean): number {
-    if (!this.hasSeveralMembers) return Number.POSITIVE_INFINITY
-    if (!mayResend || this.#resendAfterMs === undefined) return this.#requestTimeoutMs
-    const rounds = Math.floor((tries - 1) / this.#stores.length)
-    return Math.min(this.#resendAfterMs * 2 ** rounds, resendAfterMsMax)
   }
 
   /** Sleeps only after every member has been tried. Returns false if the deadline has passed. */

@@ -4,7 +4,7 @@
 // As upstream (pkg/registry/core/pod/storage/eviction.go), the budget is decremented in a separate transaction before
 // the pod is deleted. Two concurrent evictions are therefore both counted.
 
-import type { Flow } from '../../../runtime/actor/index.js'
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type Pod, type PodDisruptionBudget, podDisruptionBudgetKind, wipeSystemFields } from '../../kinds/index.js'
 import {
   type ApiObject,
@@ -27,8 +27,15 @@ import { entriesOf } from '../storage/cache-lookup.js'
 import { admitSubresourceBody } from '../verbs/create.js'
 import { validateDeleteOptions } from '../verbs/delete-options.js'
 import { removeAdmitted } from '../verbs/deletion.js'
-import { guaranteedUpdate, preconditionFailure, readEntry, type UpdateDecision } from '../verbs/guaranteed-update.js'
+import {
+  type CurrentObject,
+  guaranteedUpdate,
+  preconditionFailure,
+  readEntry,
+  type UpdateDecision
+} from '../verbs/guaranteed-update.js'
 import type { Registry } from '../verbs/handler-dependencies.js'
+import { awaitLatest } from '../verbs/wait-for-resource-version.js'
 import { recordRefusedEviction } from './refused-evictions.js'
 
 const expected: ExpectedType = {
@@ -42,7 +49,8 @@ interface Eviction extends ApiObject {
   deleteOptions?: DeleteOptions
 }
 
-const triesMax = 5
+/** Upstream's EvictionsRetry. */
+const retry = { triesMax: 20, delayMs: 500, jitter: 0.1 }
 const disruptedPodsMax = 2000 // Upstream's limit on evictions that the disruption controller has not confirmed yet.
 
 export function* evict(registry: Registry, call: ResourceCall): Flow<HttpReply> {
@@ -53,20 +61,20 @@ export function* evict(registry: Registry, call: ResourceCall): Flow<HttpReply> 
   yield* registry.admission.validate(admission)
   const options = validateDeleteOptions(deleteOptions)
   const hasVersionPrecondition = options.preconditions?.resourceVersion !== undefined
+  const attempt = () => tryEvict(registry, call, options, hasVersionPrecondition)
+  // After a conflict, the pod has changed during the check, and may have become ready.
+  yield* hasVersionPrecondition ? attempt() : retryOnConflict(registry, attempt)
+  return statusReply({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 })
+}
+
+function* retryOnConflict({ ctx }: Registry, attempt: (isRetry: boolean) => Flow<void>): Flow<void> {
   for (let tries = 1; ; tries++) {
     try {
-      yield* tryEvict(registry, call, options, hasVersionPrecondition)
-      return statusReply({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 })
+      return yield* attempt(tries > 1)
     } catch (error) {
-      // Retry on a conflict. The pod changed during the check, and may have become ready.
-      if (
-        hasVersionPrecondition ||
-        tries === triesMax ||
-        !(error instanceof StatusError) ||
-        error.reason !== 'Conflict'
-      )
-        throw error
+      if (tries === retry.triesMax || !(error instanceof StatusError) || error.reason !== 'Conflict') throw error
     }
+    yield* sleep('monotonic', retry.delayMs * (1 + retry.jitter * ctx.random()))
   }
 }
 
@@ -138,6 +146,9 @@ function* setDisruptionTarget(
  */
 function* chargeBudget(registry: Registry, call: ResourceCall, pod: Pod, isDryRun: boolean): Flow<boolean> {
   const { namespace, name } = call.target
+  const resource = registry.catalogue.of(podDisruptionBudgetKind)
+  const cacher = registry.cache.cacherOf(resource.stored)
+  yield* awaitLatest(registry, { cacher, deadlineMs: call.deadlineMs })
   const budgets = entriesOf(registry, podDisruptionBudgetKind, namespace)
     .map(entry => entry.object() as PodDisruptionBudget)
     .filter(({ spec }) => matchesLabels(selectorOf(spec.selector), pod.metadata.labels))
@@ -155,23 +166,28 @@ function* chargeBudget(registry: Registry, call: ResourceCall, pod: Pod, isDryRu
     budget.spec.unhealthyPodEvictionPolicy !== 'AlwaysAllow' &&
     (currentHealthy < desiredHealthy || desiredHealthy === 0)
   if (!isReady && !protectsUnreadyPods) return false
-  const resource = registry.catalogue.of(podDisruptionBudgetKind)
   // biome-ignore format: one thought
   const target = { ...call.target, group: resource.kind.group, resource: resource.kind.plural, subresource: 'status', name: budget.metadata.name ?? '' }
   const budgetCall: ResourceCall = {
     ...call,
     resource,
-    cacher: registry.cache.cacherOf(resource.stored),
+    cacher,
     target,
     agent: 'kube-apiserver'
   }
-  yield* guaranteedUpdate(registry, budgetCall, isDryRun, function* ({ object, revision }) {
-    const current = object as PodDisruptionBudget
-    const problem = checkBudget(registry, current)
-    if (problem === undefined) return yield* decideCharge(registry, budgetCall, current, name)
-    const metadata = { ...current.metadata, resourceVersion: String(revision) }
-    if (!isDryRun) recordRefusedEviction(registry.ctx, pod, [{ ...current, metadata }])
-    throw problem
+  const key = keyOf(resource, namespace, target.name)
+  yield* retryOnConflict(registry, function* (isRetry) {
+    const seen = isRetry ? yield* readEntry(registry, budgetCall, key) : cacher.get(key)
+    function* decide({ object, revision }: CurrentObject): Flow<UpdateDecision> {
+      const current = object as PodDisruptionBudget
+      if (revision !== seen?.revision) throw errors.conflict(resource.groupResource, target.name)
+      const problem = checkBudget(registry, current)
+      if (problem === undefined) return yield* decideCharge(registry, budgetCall, current, name)
+      const metadata = { ...current.metadata, resourceVersion: String(revision) }
+      if (!isDryRun) recordRefusedEviction(registry.ctx, pod, [{ ...current, metadata }])
+      throw problem
+    }
+    yield* guaranteedUpdate(registry, budgetCall, isDryRun, decide, seen)
   })
   return true
 }

@@ -6,7 +6,7 @@ import { errors } from '../../object/index.js'
 import type { IncomingRequest } from '../request/incoming-request.js'
 import type { ResourceCall } from '../request/resource-request-and-response.js'
 import type { Registry } from '../verbs/handler-dependencies.js'
-import { awaitRevision } from '../verbs/wait-for-resource-version.js'
+import { awaitAllKinds } from '../verbs/wait-for-resource-version.js'
 import { kubeletRouteOf, type RelayRoute } from './kubelet-connection.js'
 
 /** Matches a node name with an optional scheme and port, such as `worker-1` or `https:worker-1:10250`. */
@@ -15,7 +15,7 @@ const proxyUrlPattern = /^\/api\/v1\/nodes\/[^/]+\/proxy([^?]*)(\?.*)?$/s
 
 export function* proxyNode(registry: Registry, call: ResourceCall, { url }: IncomingRequest): Flow<RelayRoute> {
   const { target } = call
-  yield* awaitRevision(registry, '', call)
+  yield* awaitAllKinds(registry, call)
   const [, name = '', port = ''] = nodeNamePattern.exec(target.name) ?? []
   if (name === '') throw errors.badRequest(`invalid node request ${JSON.stringify(target.name)}`)
   const kubelet = kubeletRouteOf(registry, name)

@@ -22,7 +22,7 @@ import type { IncomingRequest } from '../request/incoming-request.js'
 import type { HttpReply, ResourceCall } from '../request/resource-request-and-response.js'
 import { entriesOf, memoizePerEntry } from '../storage/cache-lookup.js'
 import type { Registry } from '../verbs/handler-dependencies.js'
-import { awaitRevision } from '../verbs/wait-for-resource-version.js'
+import { awaitAllKinds } from '../verbs/wait-for-resource-version.js'
 import { type RelayRoute, relayHeaders } from './kubelet-connection.js'
 
 const responseBytesMax = 16 << 20
@@ -37,7 +37,7 @@ interface ProxyDestination {
 export function* proxy(registry: Registry, call: ResourceCall, incoming: IncomingRequest): Flow<HttpReply> {
   const { method, url, body } = incoming
   const [, prefix = '', path = '', query = ''] = proxyUrlPattern.exec(url) ?? []
-  yield* awaitRevision(registry, '', call)
+  yield* awaitAllKinds(registry, call)
   const destination =
     call.resource.kind.plural === 'pods' ? podDestination(registry, call) : serviceDestination(registry, call)
   // Redirect to add the trailing slash, without which the page's relative links would resolve incorrectly.
@@ -70,7 +70,7 @@ export function* proxy(registry: Registry, call: ResourceCall, incoming: Incomin
 /** Returns the route for a request that upgrades to another protocol. */
 export function* connectProxy(registry: Registry, call: ResourceCall, { url }: IncomingRequest): Flow<RelayRoute> {
   const [, , path = '', query = ''] = proxyUrlPattern.exec(url) ?? []
-  yield* awaitRevision(registry, '', call)
+  yield* awaitAllKinds(registry, call)
   const destination =
     call.resource.kind.plural === 'pods' ? podDestination(registry, call) : serviceDestination(registry, call)
   return { ...destination, path: `${path || '/'}${query}` }

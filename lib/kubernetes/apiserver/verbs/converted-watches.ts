@@ -23,10 +23,9 @@ export class ConvertedWatches {
 
   /** Sends a bookmark to the watchers that are due one, except in groups that have events waiting for conversion. */
   sendBookmarks(): void {
-    const { revision } = this.#egress.cache
     for (const group of this.#broadcast.watcherGroups()) {
       if (!this.#pending.has(group))
-        this.#broadcast.sendBookmark(group, bookmarkEvent(group.serializer, revision), this.#output())
+        this.#broadcast.sendBookmark(group, bookmarkEvent(group.serializer, group.cacher.revision), this.#output())
     }
   }
 

@@ -55,7 +55,7 @@ export function* list(registry: Registry, call: ResourceCall): Flow<HttpReply> {
   if (call.work !== undefined) {
     const selection = selectionOf(call)
     const skippedCount = page.metadata.continue === undefined ? countSkipped(call.cacher, selection, page.entries) : 0
-    yield* call.work.sendItems(page.entries, skippedCount, selection.key)
+    yield* call.work.sendItems(page.entries, skippedCount)
   }
   return listReply(registry, serializer, page)
 }

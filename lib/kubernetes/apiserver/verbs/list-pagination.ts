@@ -16,8 +16,8 @@ import { prefixEnd } from '../storage/watch-cache/watch-cache.js'
 import { encodeContinueToken, parseContinueToken } from './continue-token.js'
 import type { Registry } from './handler-dependencies.js'
 import type { ListOptions } from './list-options.js'
-import { isListed, preloadSelectorValues, type Selection, selectionOf, visitSelected } from './selector-matching.js'
-import { awaitRevision, parseRevision } from './wait-for-resource-version.js'
+import { isSelected, preloadSelectorValues, type Selection, selectionOf, visitSelected } from './selector-matching.js'
+import { awaitLatest, awaitRevision, parseRevision } from './wait-for-resource-version.js'
 
 const storePageMax = 1000 // The maximum number of keys per store read, when the cache cannot serve the list.
 /**
@@ -85,17 +85,28 @@ export function* readPage(
       throw errors.badRequest('specifying resource version is not allowed when using continue')
     // A token without a revision continues at the latest revision. The server offers such a token in an `Expired`
     // error.
-    if (revision > 0) return yield* readPageAtRevision(listContext, revision, start, true)
-    yield* awaitRevision(registry, '', call)
-    yield* prepareForSelection(listContext)
-    return readPageFromCache(listContext, start, registry.cache.revision)
+    return yield* revision > 0
+      ? readPageAtRevision(listContext, revision, start, true)
+      : readLatestPage(listContext, start)
   }
   const exact = match === 'Exact' || (match === '' && limit > 0 && version !== '' && version !== '0')
   if (exact) return yield* readPageAtRevision(listContext, parseRevision(version), prefix, false)
+  if (version === '') return yield* readLatestPage(listContext, prefix)
   yield* awaitRevision(registry, version, call)
-  if (version === '') call.cacher.progressRevision = registry.cache.revision
+  return yield* readCachedPage(listContext, prefix)
+}
+
+/** As upstream, the store serves the list if the cache is too far behind. */
+function* readLatestPage(listContext: ListContext, start: string): Flow<ListPage> {
+  const missedRevision = yield* awaitLatest(listContext.registry, listContext.call)
+  if (missedRevision !== undefined) return yield* readPageFromStore(listContext, missedRevision, start, false)
+  return yield* readCachedPage(listContext, start)
+}
+
+function* readCachedPage(listContext: ListContext, start: string): Flow<ListPage> {
+  const { cacher } = listContext.call
   yield* prepareForSelection(listContext)
-  return readPageFromCache(listContext, prefix, call.cacher.frozenAt ?? registry.cache.revision)
+  return readPageFromCache(listContext, start, cacher.frozenAt ?? cacher.revision)
 }
 
 /**
@@ -177,7 +188,7 @@ function* readPageFromStore(
       const entry = cacher.entryOf({ key, value, modRevision })
       if (entry === undefined) continue
       yield* convertEntries(registry, call.resource, [entry])
-      if (isListed(selection, serializer, entry)) builder.add(entry)
+      if (isSelected(selection, serializer, entry)) builder.add(entry)
     }
     const remaining: number = page.value.count - consumed
     rest = consumed > 0 && remaining > 0 ? { next: `${last}\0`, remaining } : undefined
@@ -191,8 +202,8 @@ function* prepareForSelection({ registry, call, selection, serializer }: ListCon
   yield* preloadSelectorValues(call.cacher, selection, serializer)
 }
 
-function historyError({ registry, selection }: ListContext, code: string, revision: number, start: string | undefined) {
-  if (code === 'future revision') return errors.tooLargeResourceVersion(revision, registry.cache.revision)
+function historyError({ call, selection }: ListContext, code: string, revision: number, start: string | undefined) {
+  if (code === 'future revision') return errors.tooLargeResourceVersion(revision, call.cacher.revision)
   if (code !== 'compacted') return errors.timeout(`the store does not respond: ${code}`)
   return start === undefined
     ? errors.listTooOld()

@@ -23,16 +23,11 @@ export interface Selection {
   readonly prefix: string
   readonly labels: Selector | undefined
   readonly fields: FieldSelector | undefined
-  /**
-   * If true, this selects only objects with an owner, a finalizer or a deletion timestamp, and only changes to those
-   * fields (`MetadataOnlyMode` in client/api-protocol.ts).
-   */
-  readonly tied: boolean
   /** Selections with the same key match the same objects. */
   readonly key: string
 }
 
-export function selectionOf({ resource, target, query, accepted }: ResourceCall): Selection {
+export function selectionOf({ resource, target, query }: ResourceCall): Selection {
   const labelText = query.get('labelSelector') ?? ''
   const labels = parseLabelSelector(labelText)
   if (!labels.ok) throw errors.badRequest(adaptLabelMessage(labels.fault, resource.kind.gates))
@@ -59,19 +54,13 @@ export function selectionOf({ resource, target, query, accepted }: ResourceCall)
         }
   const prefix =
     resource.kind.namespaced && target.namespace !== '' ? `${resource.prefix}${target.namespace}/` : resource.prefix
-  const { tied = false } = accepted
   return {
     prefix,
     labels: labels.selector.requirements.length === 0 ? undefined : labels.selector,
     fields: fieldSelector.requirements.length === 0 ? undefined : fieldSelector,
-    tied,
-    key: `${prefix}\n${labelText}\n${fieldText}\n${name}\n${tied}`
+    key: `${prefix}\n${labelText}\n${fieldText}\n${name}`
   }
 }
-
-/** Returns whether a list includes the entry. */
-export const isListed = (selection: Selection, serializer: ResponseSerializer, entry: CacheEntry): boolean =>
-  (!selection.tied || entry.hasGcFields) && isSelected(selection, serializer, entry)
 
 /** Returns whether the entry matches the label and field selectors. */
 export function isSelected({ labels, fields }: Selection, serializer: ResponseSerializer, entry: CacheEntry): boolean {
@@ -106,11 +95,11 @@ interface IndexLookup {
 }
 
 function findIndexLookup(
-  { prefix, labels, fields, tied }: Selection,
+  { prefix, labels, fields }: Selection,
   { resource }: ResponseSerializer
 ): IndexLookup | undefined {
   if (resource.convert !== undefined) return undefined // Indexes cover objects only in their stored version.
-  const isOnlyRequirement = !tied && (labels?.requirements.length ?? 0) + (fields?.requirements.length ?? 0) === 1
+  const isOnlyRequirement = (labels?.requirements.length ?? 0) + (fields?.requirements.length ?? 0) === 1
   for (const name of indexedFields) {
     const value = fields && exactField(fields, name)
     if (value !== undefined) return { index: { prefix, of: 'field', name }, value, isOnlyRequirement }
@@ -171,13 +160,13 @@ export function visitSelected(
   const name = selection.fields && exactField(selection.fields, 'metadata.name')
   if (name !== undefined && (selection.prefix !== cacher.prefix || !serializer.resource.kind.namespaced)) {
     const entry = cacher.get(selection.prefix + name)
-    if (entry !== undefined && entry.key >= from && isListed(selection, serializer, entry)) visit(entry)
+    if (entry !== undefined && entry.key >= from && isSelected(selection, serializer, entry)) visit(entry)
     return
   }
   const visitListed = (entry: CacheEntry): false | undefined => {
     // The name is part of the key, so the object need not be parsed.
     if (name !== undefined && entry.name !== name) return undefined
-    return isListed(selection, serializer, entry) && visit(entry) === false ? false : undefined
+    return isSelected(selection, serializer, entry) && visit(entry) === false ? false : undefined
   }
   const lookup = name === undefined ? findIndexLookup(selection, serializer) : undefined
   if (lookup === undefined) cacher.visit(selection.prefix, from, visitListed)

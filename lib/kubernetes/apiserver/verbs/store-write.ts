@@ -7,7 +7,6 @@
 // again after a delete. Instead, we read the key to find out whether the object was created.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { equalBytes } from '../../../runtime/std/index.js'
 import type { StoreCompare, StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
 import { leaseKind, nodeKind } from '../../kinds/index.js'
 import { type ApiObject, errors, type StatusError } from '../../object/index.js'
@@ -119,7 +118,7 @@ function* commitTxn(storage: Storage, call: ResourceCall, request: ObjectWrite):
   const { outcome, uncertain } = yield* storage.store.txn(
     { compares, success, failure, mayUseReserve },
     call.deadlineMs,
-    expectedRevision !== 0 && storage.store.resendsUpdates
+    false
   )
   const operation = value === undefined ? 'delete' : expectedRevision === 0 ? 'create' : 'update'
   storage.metrics.recordStoreRequest(operation, call.resource, storage.ctx.nowMs - startMs)
@@ -144,13 +143,6 @@ function* commitTxn(storage: Storage, call: ResourceCall, request: ObjectWrite):
   if (outcome.value.succeeded) return { ok: true, revision: outcome.value.revision }
   const found = outcome.value.results.map(result => (result.type === 'range' ? result.kvs[0] : undefined))
   const [current, ...txnPartValues] = found
-  if (uncertain) {
-    // The comparison may have failed because an earlier attempt of this same write succeeded.
-    if (value === undefined ? current === undefined : current !== undefined && equalBytes(current.value, value)) {
-      return { ok: true, revision: current?.modRevision ?? outcome.value.revision }
-    }
-    throw errors.timeout('it is not known whether the write took effect')
-  }
   return { ok: false, current, txnPartValues }
 }
 

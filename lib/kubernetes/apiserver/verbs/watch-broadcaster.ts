@@ -8,7 +8,7 @@ import { concatBytes } from '../../../runtime/std/index.js'
 import { exactField } from '../../object/index.js'
 import type { ServerContext, WatchDescription } from '../context/actor-protocol.js'
 import type { Watcher } from '../cpu/clients.js'
-import { EventCosts, type MatchedEvents, totalOf } from '../cpu/event-costs.js'
+import { EventCosts, type MatchedEvents } from '../cpu/event-costs.js'
 import { OrderedSender } from '../cpu/ordered-sender.js'
 import type { ServerWork } from '../cpu/server-work.js'
 import type { ResponseSerializer } from '../request/serializer.js'
@@ -145,16 +145,13 @@ export class WatcherGroup {
     const isSelectedNow = event.type !== 'DELETED' && isSelected(selection, serializer, entry)
     const wasSelected = prev !== undefined && isSelected(selection, serializer, prev)
     if (!isSelectedNow && !wasSelected) return undefined
-    if (selection.tied && isSelectedNow && !entry.gcFieldsDifferFrom(wasSelected ? prev : undefined)) return undefined
     const type = isSelectedNow ? (wasSelected ? 'MODIFIED' : 'ADDED') : 'DELETED'
     // An object that stops matching the selector is reported as deleted, with its previous state and the revision of
     // the change.
     const eventEntry =
       isSelectedNow || event.type === 'DELETED' ? entry : (prev as CacheEntry).atRevision(event.revision)
     if (!serializer.isRaw) return serializer.event(type, eventEntry, nowMs)
-    // A watch for owner and finalizer changes skips other updates, so it cannot be sent a delta from the previous
-    // state.
-    return eventCache.encode(serializer, type, eventEntry, nowMs, wasSelected && !selection.tied ? prev : undefined)
+    return eventCache.encode(serializer, type, eventEntry, nowMs, wasSelected ? prev : undefined)
   }
 }
 
@@ -190,7 +187,7 @@ export class WatchBroadcaster {
 
   /** Returns the group for a watch, to which the caller must add it at once. */
   groupFor(cacher: Cacher, selection: Selection, serializer: ResponseSerializer, watcher: Watcher): WatcherGroup {
-    const key = `${serializer.key}\n${selection.key}\n${watcher.encoding} ${watcher.sharedBy} ${watcher.isTool}`
+    const key = `${serializer.key}\n${selection.key}\n${watcher.encoding} ${watcher.payer} ${watcher.isTool}`
     const groups = this.#groups.getOrInsertComputed(cacher, () => new Map())
     const group = groups.getOrInsertComputed(key, () => new WatcherGroup(key, cacher, selection, serializer, watcher))
     this.#index(cacher, indexKeyOf(group)).add(group)
@@ -246,15 +243,13 @@ export class WatchBroadcaster {
     const indexed = this.#indexed.get(cacher)
     if (indexed === undefined) return 0
     const namespacePrefix = `${cacher.prefix}${namespace}/`
-    const components = new Set<string>()
     let count = 0
     for (const key of [unindexed, `${nodeField}=`, `metadata.name=${name}`])
       for (const { selection, watcher, size } of indexed.get(key) ?? none) {
         if (watcher.isTool || (selection.prefix !== cacher.prefix && selection.prefix !== namespacePrefix)) continue
-        if (watcher.sharedBy === undefined) count += size
-        else components.add(watcher.sharedBy)
+        count += size
       }
-    return count + components.size
+    return count
   }
 
   /** Returns the account for one batch of changes, if work has a price. */
@@ -373,16 +368,13 @@ function indexKeyOf({ selection, serializer }: WatcherGroup): string {
 function workOf(
   group: WatcherGroup,
   events: readonly CacheEvent[],
-  encoded: MatchedEvents | undefined,
+  matched: MatchedEvents | undefined,
   costs: EventCosts
 ): { readonly encodeMs: number; readonly watcherMs: number } | undefined {
-  const { watcher, selection, size } = group
+  const { watcher, size } = group
   if (watcher.encoding === undefined) return undefined
-  // Upstream's garbage collector gets every change, and not only those of owners and finalizers.
-  const matched = selection.tied ? totalOf(events) : encoded
-  if (watcher.sharedBy === undefined) costs.skip(size * (countInScope(group, events) - (matched?.count ?? 0)))
-  if (matched === undefined) return undefined
-  return { encodeMs: costs.encodeMs(watcher.encoding, matched), watcherMs: costs.sendMs(watcher, size, matched) }
+  costs.skip(size * (countInScope(group, events) - (matched?.count ?? 0)))
+  return matched && { encodeMs: costs.encodeMs(watcher.encoding, matched), watcherMs: costs.sendMs(watcher, matched) }
 }
 
 /** Upstream offers an event only to the watchers of its namespace. */

@@ -20,7 +20,7 @@ import type { Registry } from './handler-dependencies.js'
 import { parseListOptions } from './list-options.js'
 import { checkReadable } from './list-pagination.js'
 import { countSkipped, preloadSelectorValues, type Selection, selectionOf, visitSelected } from './selector-matching.js'
-import { awaitRevision, checkCacheIsLive, parseRevision } from './wait-for-resource-version.js'
+import { awaitLatest, awaitRevision, checkCacheIsLive, parseRevision } from './wait-for-resource-version.js'
 import { type WatchBroadcaster, WatcherGroup } from './watch-broadcaster.js'
 
 /**
@@ -103,15 +103,16 @@ function* streamEvents(
   const { ctx } = registry
   const { call, serializer } = openWatch
   try {
-    if (needsCurrentState(options)) yield* awaitRevision(registry, options.version, call)
-    if (options.version === '') call.cacher.progressRevision = registry.cache.revision
+    const missedRevision = options.version === '' ? yield* awaitLatest(registry, call) : undefined
+    if (missedRevision !== undefined) throw errors.tooLargeResourceVersion(missedRevision, call.cacher.revision)
+    if (options.version !== '' && options.sendsInitialEvents) yield* awaitRevision(registry, options.version, call)
     // A watch with neither initial events nor a revision starts at the latest revision.
     const since =
-      options.version === '' || options.version === '0' ? registry.cache.revision : parseRevision(options.version)
+      options.version === '' || options.version === '0' ? call.cacher.revision : parseRevision(options.version)
     const position = options.sendsInitialEvents
       ? yield* sendInitialEvents(registry, openWatch, selection, options)
       : since
-    if (position === undefined || !(yield* awaitPosition(registry, position, deadlineMs))) return
+    if (position === undefined || !(yield* awaitPosition(registry, call, position, deadlineMs))) return
     const audience = yield* catchUpAndJoin(registry, openWatch, selection, options, position)
     if (audience === undefined) return
     openWatch.client.onCaughtUp()
@@ -119,7 +120,7 @@ function* streamEvents(
       yield* sleep('monotonic', Math.min(remainingMs, endPollIntervalMs))
       if (audience.isClosed || openWatch.isClosed) return
     }
-    if (openWatch.isDueBookmark) openWatch.tell(bookmarkEvent(serializer, registry.cache.revision))
+    if (openWatch.isDueBookmark) openWatch.tell(bookmarkEvent(serializer, call.cacher.revision))
   } catch (error) {
     const status = error instanceof StatusError ? error : errors.internalError(String(error))
     openWatch.tell(serializer.syntheticEvent('ERROR', status.status))
@@ -129,10 +130,15 @@ function* streamEvents(
 }
 
 /** Waits until the cache has reached `revision`. Returns false if the watch times out first. */
-function* awaitPosition(registry: Registry, revision: number, deadlineMs: number): Flow<boolean> {
-  while (revision > registry.cache.revision) {
+function* awaitPosition(
+  registry: Registry,
+  { cacher }: ResourceCall,
+  revision: number,
+  deadlineMs: number
+): Flow<boolean> {
+  while (revision > cacher.revision) {
     if (registry.ctx.realMs >= deadlineMs) return false
-    yield* ask(registry.ctx.self, freshTimeoutMs, 'reach', { revision })
+    yield* ask(registry.ctx.self, freshTimeoutMs, 'reach', { revision, prefix: cacher.prefix })
   }
   return true
 }
@@ -151,12 +157,11 @@ function* sendInitialEvents(
   yield* convertCachedEntries(registry, call.resource, call.cacher, selection.prefix)
   yield* preloadSelectorValues(call.cacher, selection, serializer)
   if (!registry.catalogue.has(call.resource)) return undefined
-  const { revision } = registry.cache
+  const { revision } = call.cacher
   const nowMs = registry.ctx.clusterMs
   const entries: CacheEntry[] = []
   visitSelected(call.cacher, selection, serializer, '', entry => void entries.push(entry))
-  if (call.work !== undefined)
-    yield* call.work.sendItems(entries, countSkipped(call.cacher, selection, entries), selection.key)
+  if (call.work !== undefined) yield* call.work.sendItems(entries, countSkipped(call.cacher, selection, entries))
   if (entries.length > 0) registry.metrics.recordWatchEvents(call.resource, entries.length)
   // Each chunk is encoded only after the client has read the previous one, so a large initial state does not block
   // other requests.
@@ -187,7 +192,6 @@ function* catchUpAndJoin(
   from: number
 ): Flow<WatcherGroup | undefined> {
   const { call, serializer } = openWatch
-  const { cache } = registry
   const catchUpGroup = new WatcherGroup('', call.cacher, selection, serializer, watcherOf(call))
   let unpaidWork = call.work
   for (let position = from; ;) {
@@ -206,7 +210,7 @@ function* catchUpAndJoin(
       continue
     }
     if (encoded !== undefined) registry.metrics.recordWatchEvents(call.resource, encoded.count)
-    position = cache.revision
+    position = call.cacher.revision
     if (encoded === undefined || (encoded.bytes.length <= chunkBytesMax && openWatch.tell(encoded.bytes)))
       return openWatch.join(selection, options.bookmarks ? Math.max(from, call.cacher.lastRevision) : undefined)
     if (!(yield* openWatch.send(encoded.bytes))) return undefined

@@ -7,7 +7,7 @@ import type { Message } from '../../raft/index.js'
 import type { MemberContext } from '../context.js'
 
 /** If no other write follows, a follower's watches and serializable reads see a write this much later. */
-export const notificationDelayMs = 3
+export const notificationDelayMs = 1
 /**
  * The delay after an entry with several writes. More are likely to follow, and a busy machine takes longer to send
  * them.

@@ -29,7 +29,7 @@ export class Elections {
 
   constructor(deps: Dependencies) {
     this.#deps = deps
-    this.#handOverTimeoutMs = requestTimeoutMsOf(electionTimeoutMsOf(deps.config))
+    this.#handOverTimeoutMs = requestTimeoutMsOf({ electionTimeoutMs: electionTimeoutMsOf(deps.config) })
     this.history = new LeadershipHistory(deps.raft, deps.config)
   }
 

@@ -6,7 +6,7 @@
 
 import { type Rejection, reject, type Sink } from '../../../runtime/actor/index.js'
 import { type Event, hasPackedValue, type Mvcc, type WatchDelivery, WatchHub } from '../../mvcc/index.js'
-import type { StoreWatchBatch } from '../../storage/index.js'
+import { type StoreWatchBatch, selectShard, type WatchShard } from '../../storage/index.js'
 import type { AccessControl } from '../auth/access-control.js'
 import type { BodyOf, ContextFor, MemberContext, ResponseTo, ResultFor } from '../context.js'
 import type { StateMachineView } from '../state-machine.js'
@@ -16,6 +16,7 @@ interface Watch {
   readonly id: string
   readonly sink: Sink<StoreWatchBatch>
   readonly group: string | undefined
+  readonly shard: WatchShard | undefined
   readonly wantsProgress: boolean
   readonly acceptsPacked: boolean
   /** How long the watch is paused each time that it has caught up, so that its client gets fewer and larger batches. */
@@ -51,7 +52,7 @@ export class Watches {
 
   open(ctx: ContextFor<'watch'>, request: BodyOf<'watch'>): ResultFor<'watch'> {
     const { stateMachine, access } = this.#deps
-    const { key, end, startRevision, prevKv = false, noPut = false, noDelete = false, group } = request
+    const { key, end, startRevision, prevKv = false, noPut = false, noDelete = false, group, shard } = request
     const { progressNotify: wantsProgress = false, packed: acceptsPacked = false, restMs: throttleMs = 0 } = request
     const rejection = access.check(ctx, request.caller, request)
     if (rejection !== undefined) return rejection
@@ -60,7 +61,7 @@ export class Watches {
       return compactedRejection(stateMachine.mvcc)
     const sink = ctx.stream()
     const id = String(++this.#lastId)
-    const watch = { id, sink, group, wantsProgress, acceptsPacked, throttleMs, isIdle: false }
+    const watch = { id, sink, group, shard, wantsProgress, acceptsPacked, throttleMs, isIdle: false }
     this.#byId.set(id, watch)
     this.#bySink.set(sink, watch)
     this.#hub.add({ id, key, end, startRevision, prevKv, noPut, noDelete })
@@ -136,7 +137,7 @@ export class Watches {
       watch.isIdle = false
       if (!watch.acceptsPacked)
         unpackedBatch ??= events.some(isPackedEvent) ? { revision, events: events.map(unpackEvent) } : batch
-      if (watch.sink.push(watch.acceptsPacked ? batch : (unpackedBatch ?? batch))) {
+      if (watch.sink.push(selectShard(watch.acceptsPacked ? batch : (unpackedBatch ?? batch), watch.shard))) {
         if (isCaughtUp && watch.throttleMs > 0) this.#throttle(ctx, watch)
       } else if (watch.sink.open) this.#hub.pause(id, events[0]?.kv.modRevision)
       else this.#remove(watch)

@@ -15,7 +15,7 @@ import type { Command, Op, OpResult, RangeOp, Txn } from '../../mvcc/index.js'
 import { requestTimeoutMsOf, type StoreCaller } from '../../storage/index.js'
 import type { AccessControl } from '../auth/access-control.js'
 import { toAuthResponse } from '../auth/responses.js'
-import { electionTimeoutMsOf, type MemberConfig } from '../config.js'
+import type { MemberConfig } from '../config.js'
 import { forwardToLeader } from '../consensus/forwarding.js'
 import type { Proposals } from '../consensus/proposals.js'
 import type { RaftView } from '../consensus/read-only-raft-interface.js'
@@ -90,8 +90,9 @@ export class Writes {
   *#propose(leader: MemberRef, proposal: Proposal, timeoutMs: number): Flow<Outcome<CommandResponse>> {
     const { config } = this.#deps
     const outcome = yield* ask(leader, timeoutMs, 'propose', proposal)
-    if (outcome.ok || config.reportsDeadLeader === true || !deadLeaderCodes.includes(outcome.error.code)) return outcome
-    yield* sleep('monotonic', requestTimeoutMsOf(electionTimeoutMsOf(config)))
+    if (outcome.ok || !deadLeaderCodes.includes(outcome.error.code)) return outcome
+    // etcd drops a write that it has forwarded to a dead leader, and lets its client time out.
+    yield* sleep('monotonic', requestTimeoutMsOf(config))
     return { ok: false, error: { code: 'timeout', definite: false, detail: droppedWriteMessage } }
   }
 

@@ -3,14 +3,16 @@
 import { type Actor, reject, type Sink, sleep } from '../../../../lib/runtime/actor/index.js'
 import { decodePackedValue } from '../../../../lib/runtime/std/index.js'
 import { type Compare, type Failure, Mvcc, type Op, type OpResult, WatchHub } from '../../../../lib/store/mvcc/index.js'
-import type {
-  StorageProtocol,
-  StoreCompare,
-  StoreOp,
-  StoreOpResult,
-  StoreTxn,
-  StoreTxnResponse,
-  StoreWatchBatch
+import {
+  type StorageProtocol,
+  type StoreCompare,
+  type StoreOp,
+  type StoreOpResult,
+  type StoreTxn,
+  type StoreTxnResponse,
+  type StoreWatchBatch,
+  selectShard,
+  type WatchShard
 } from '../../../../lib/store/storage/index.js'
 
 export class MemoryStore {
@@ -24,6 +26,7 @@ interface State {
   readonly store: MemoryStore
   readonly hub: WatchHub
   readonly sinks: Map<string, Sink<StoreWatchBatch>>
+  readonly shards: Map<string, WatchShard | undefined>
   watchLast: number
 }
 
@@ -31,7 +34,7 @@ const toRejection = ({ code, message }: Failure) => reject(code === 'future' ? '
 
 export const memberActor: Actor<StorageProtocol, MemoryStore, State> = {
   name: 'member',
-  init: (_ctx, store) => ({ store, hub: new WatchHub(store.mvcc), sinks: new Map(), watchLast: 0 }),
+  init: (_ctx, store) => ({ store, hub: new WatchHub(store.mvcc), sinks: new Map(), shards: new Map(), watchLast: 0 }),
   on: {
     range(_ctx, { store }, query) {
       const result = store.mvcc.range(query)
@@ -67,6 +70,7 @@ export const memberActor: Actor<StorageProtocol, MemoryStore, State> = {
       const id = String(++state.watchLast)
       const sink = ctx.stream()
       state.sinks.set(id, sink)
+      state.shards.set(id, request.shard)
       const { key, end, startRevision, prevKv = false } = request
       state.hub.add({ id, key, end, startRevision, prevKv })
       return sink
@@ -89,7 +93,10 @@ function pump(state: State): void {
       for (const id of delivery.ids) {
         const sink = state.sinks.get(id)
         if (delivery.type === 'compacted') sink?.end(reject('compacted', 'compacted'))
-        else if (sink?.push({ revision: delivery.revision, events: delivery.events }) === false) {
+        else if (
+          sink?.push(selectShard({ revision: delivery.revision, events: delivery.events }, state.shards.get(id))) ===
+          false
+        ) {
           state.hub.pause(id, delivery.events[0]?.kv.modRevision)
         }
       }

@@ -70,6 +70,7 @@ t.test('`status` and `why` name the flood that costs a leader its Lease', async 
   })
   const problems = () => requestProblems([{ actor: 'apiserver', state: 'running', facts }])
   for (let index = 0; index < 8; index++) settle(create(`large-${index}`, 500_000))
+  pass(30_000) // Those writes overload so small a machine too.
   flood({ request: 'list configmaps', rate: 30, user: 'system:serviceaccount:default:greedy', forMs: 40_000 })
   pass(39_000)
   const blame = /\d+% of the work was lists of configmaps by system:serviceaccount:default:greedy/

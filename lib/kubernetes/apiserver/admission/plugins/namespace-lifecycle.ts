@@ -4,15 +4,14 @@
 // The creating transaction also compares the namespace's revision, so the create fails if the namespace is deleted in
 // the meantime.
 
-import { ask, type Flow } from '../../../../runtime/actor/index.js'
+import type { Flow } from '../../../../runtime/actor/index.js'
 import { lastChangeOf } from '../../../aspects/index.js'
 import { namespaceKind } from '../../../kinds/index.js'
 import { errors, type StatusError } from '../../../object/index.js'
 import { causedBy } from '../../history/rejection-causes.js'
-import { cachedEntry } from '../../storage/cache-lookup.js'
+import { cachedEntry, findEntry } from '../../storage/cache-lookup.js'
 import type { CacheReader } from '../../storage/storage-dependencies.js'
 import type { CacheEntry } from '../../storage/watch-cache/entry.js'
-import { freshTimeoutMs } from '../../storage/watch-cache/reflector.js'
 import { admissionForbidden } from '../forbidden-errors.js'
 import type { Admission, AdmissionPlugin, TxnPart } from '../plugin.js'
 
@@ -42,8 +41,7 @@ const entryOf = (reader: CacheReader, { call }: Admission): CacheEntry | undefin
 
 /** Waits for the cache to catch up, because the namespace may have just been created. */
 function* awaitEntry(reader: CacheReader, admission: Admission): Flow<CacheEntry> {
-  yield* ask(reader.ctx.self, freshTimeoutMs, 'fresh')
-  const entry = entryOf(reader, admission)
+  const entry = yield* findEntry(reader, namespaceKind, admission.call.target.namespace)
   if (entry === undefined) throw errors.notFound({ group: '', resource: 'namespaces' }, admission.call.target.namespace)
   return entry
 }

@@ -59,7 +59,10 @@ function* checkDryRun(context: PluginContext, admission: Admission): Flow<undefi
 function* chargeQuotas(context: PluginContext, admission: Admission): Flow<TxnPart | undefined> {
   if (!affectsQuota(context, admission)) return undefined
   const { keyedQueue } = context
-  const ticket = yield* keyedQueue.acquire(`quotas of ${admission.call.target.namespace}`)
+  const ticket = yield* keyedQueue.acquire(
+    `quotas of ${admission.call.target.namespace}`,
+    context.cache.cacherOf(resourceQuotaKind).prefix
+  )
   let part: TxnPart | undefined
   try {
     const changes = yield* planUpdates(context, admission)

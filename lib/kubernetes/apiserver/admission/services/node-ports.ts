@@ -30,11 +30,12 @@ export function takenPorts(context: PluginContext): ReadonlySet<number> {
 /** Allocations are serialized, because only one of several concurrent transactions could succeed. */
 export function* portsTxnPart(context: PluginContext, ports: readonly number[]): Flow<TxnPart> {
   const { keyedQueue, cache } = context
-  const ticket = yield* keyedQueue.acquire('node ports')
+  const services = cache.cacherOf(serviceKind)
+  const ticket = yield* keyedQueue.acquire('node ports', services.prefix)
   const taken = takenPorts(context)
   // If a port was allocated after we picked it, use a comparison that always fails, so that the next attempt picks
   // again.
-  const operand = ports.some(port => taken.has(port)) ? 0 : cache.revision + 1
+  const operand = ports.some(port => taken.has(port)) ? 0 : services.revision + 1
   return {
     keys: [],
     compares: [{ key, target: 'mod', result: 'less', operand }],

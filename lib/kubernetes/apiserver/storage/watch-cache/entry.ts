@@ -45,7 +45,6 @@ const directFields = new Map(
     name.split('.')
   ])
 )
-const gcFields = ['ownerReferences', 'finalizers', 'deletionTimestamp']
 /** How many distinct label sets are cached per kind, keyed by their text. */
 const labelSetsMax = 256
 const labelsLengthMax = 1024
@@ -180,7 +179,6 @@ export class CacheEntry implements Selectable {
   #members: JsonMembers | undefined
   #labels: Labels | undefined | 'unread' = 'unread'
   #fields: Record<string, string> | undefined
-  #hasGcFields: boolean | undefined
 
   constructor(
     format: EntryFormat,
@@ -283,29 +281,6 @@ export class CacheEntry implements Selectable {
       Object.assign(fields, { [name]: '' }, selectableFields(this.#format.kind, this.object()))
     }
     return fields[name] as string
-  }
-
-  /** True if the object has an owner reference or a finalizer, or is being deleted. */
-  get hasGcFields(): boolean {
-    if (this.#hasGcFields === undefined) {
-      const { members } = this
-      const metadata = members.find('metadata')
-      this.#hasGcFields = gcFields.some(name => members.findIn(metadata, name) >= 0)
-    }
-    return this.#hasGcFields
-  }
-
-  /**
-   * Returns whether the owner references, finalizers or deletion timestamp differ from an earlier entry. Without an
-   * earlier entry, returns whether any of them is set.
-   */
-  gcFieldsDifferFrom(earlier: CacheEntry | undefined): boolean {
-    if (!this.hasGcFields || earlier?.hasGcFields !== true) return this.hasGcFields || earlier?.hasGcFields === true
-    const now = this.members
-    const before = earlier.members
-    const metadata = now.find('metadata')
-    const oldMetadata = before.find('metadata')
-    return gcFields.some(name => !now.isSame(now.findIn(metadata, name), before, before.findIn(oldMetadata, name)))
   }
 
   #textAt(outer: string, inner: string): string {

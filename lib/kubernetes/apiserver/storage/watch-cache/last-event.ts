@@ -11,7 +11,8 @@ export class LastEvent {
 
   /** The values must not have been decrypted. */
   observe(batches: readonly StoreWatchBatch[]): void {
-    this.#event = batches.at(-1)?.events.at(-1) ?? this.#event
+    const event = batches.findLast(({ events }) => events.length > 0)?.events.at(-1)
+    if (event !== undefined && event.kv.modRevision > (this.#event?.kv.modRevision ?? 0)) this.#event = event
   }
 
   clear(): void {

@@ -1,7 +1,9 @@
-// The watch cache holds every object in the store at one revision, and the recent events of each kind.
+// The watch cache holds every object in the store, and the recent events of each kind.
 //
-// Unless the store has been restored, its objects and histories match the store exactly at `revision`, and each event
-// appears once and in order.
+// The kinds are dealt into shards, each of which has its own watch and so its own revision. Unless the store has been
+// restored, a kind's objects and history match the store exactly at that revision, and each event appears once and in
+// order.
+//
 // `reflector.ts` keeps it up to date. Each cacher's history covers at least 75 s (history-capacity.ts), unless it
 // exceeds `historyBytesMax`, or all histories together exceed `allHistoryBytesMax`.
 //
@@ -9,7 +11,13 @@
 // that a cacher added later is filled immediately. They never take more space than they do in the store.
 
 import sortedBtree from 'sorted-btree'
-import type { StoreEvent, StoreKeyValue, StoreWatchBatch } from '../../../../store/storage/index.js'
+import {
+  type Sharding,
+  type StoreEvent,
+  type StoreKeyValue,
+  type StoreWatchBatch,
+  shardOfKey
+} from '../../../../store/storage/index.js'
 import type { Kind } from '../../../kinds/index.js'
 import type { Schemas } from '../../../object/index.js'
 import { type Catalogue, prefixOf, type Resource, registryRoot } from '../../resources/catalogue.js'
@@ -44,10 +52,17 @@ export interface CacheEvent {
 
 const bytesOf = ({ entry }: CacheEvent): number => entry.sizeBytes + eventOverheadBytes
 
+export interface Shard {
+  readonly index: number
+  /** This is 0 until the cache has been loaded. */
+  revision: number
+}
+
 /** Caches the objects under one key prefix of the store. */
 export class Cacher {
   readonly prefix: string
   readonly format: EntryFormat
+  readonly shard: Shard
   /**
    * No object in this cacher has changed after this revision. It starts at the revision of the load, because earlier
    * deletions are unknown.
@@ -57,6 +72,8 @@ export class Cacher {
   historyStartRevision = 0
   /** The latest revision that a consistent read or a periodic progress notification has confirmed for this kind. */
   progressRevision = 0
+  /** When a consistent read may next ask for that confirmation, on the monotonic clock. */
+  nextProgressMs = 0
   /** The total size of the cached objects in memory. */
   bytes = 0
   /** The revision of the snapshot, if this cacher is a copy made by `asOf`. */
@@ -76,7 +93,8 @@ export class Cacher {
   /** The latest result of `asOf`, so that the pages of a list share one snapshot and its indexes. */
   #snapshot: Cacher | undefined
 
-  constructor(kind: Kind, format = new EntryFormat(kind)) {
+  constructor(kind: Kind, format = new EntryFormat(kind), shard: Shard = { index: 0, revision: 0 }) {
+    this.shard = shard
     this.prefix = prefixOf(kind)
     this.format = format
   }
@@ -87,6 +105,10 @@ export class Cacher {
 
   get entries(): Iterable<CacheEntry> {
     return this.#entries.values()
+  }
+
+  get revision(): number {
+    return this.shard.revision
   }
 
   /** The version that upstream's cache of this kind would have. Changes of other kinds do not advance it. */
@@ -158,7 +180,7 @@ export class Cacher {
   /** Returns a snapshot of the objects at an older revision, which must still be covered by the history. */
   asOf(revision: number): Cacher {
     if (this.#snapshot?.frozenAt === revision) return this.#snapshot
-    const older = new Cacher(this.format.kind, this.format)
+    const older = new Cacher(this.format.kind, this.format, this.shard)
     older.frozenAt = revision
     older.#entries = this.#entries.clone()
     for (const { entry, prev } of (this.eventsSince(revision) ?? []).toReversed()) {
@@ -257,8 +279,8 @@ type StoredObject = Pick<StoreKeyValue, 'key' | 'value' | 'modRevision'>
 export type CachedObject = CacheEntry | StoredObject
 
 export class WatchCache {
-  /** This is 0 until the cache has been loaded. */
-  revision = 0
+  readonly sharding: Sharding
+  readonly shards: readonly Shard[]
   /** When the store was given up as unresponsive, on the monotonic clock. Loading the cache again clears this. */
   staleSinceMs: number | undefined
   /** Whether the cache has changes that a restore has removed from the store. Loading the cache again clears this. */
@@ -273,7 +295,9 @@ export class WatchCache {
   #uncheckedBytes = 0
   readonly #schemas: Schemas
 
-  constructor(catalogue: Catalogue) {
+  constructor(catalogue: Catalogue, sharding: Sharding = { count: 1, seed: 0 }) {
+    this.sharding = sharding
+    this.shards = Array.from({ length: sharding.count }, (_, index) => ({ index, revision: 0 }))
     this.#schemas = catalogue.schemas
     this.#claim(catalogue.all)
     catalogue.subscribe(({ added, removed }) => {
@@ -281,6 +305,20 @@ export class WatchCache {
       const needed = new Set(catalogue.all.map(({ stored }) => stored.storagePrefix))
       for (const { stored } of removed) if (!needed.has(stored.storagePrefix)) this.#release(stored)
     })
+  }
+
+  /** The revision that all kinds have reached. */
+  get revision(): number {
+    return this.shards.reduce((lowest, { revision }) => Math.min(lowest, revision), Number.POSITIVE_INFINITY)
+  }
+
+  /** The highest revision that any kind has reached. */
+  get newestRevision(): number {
+    return this.shards.reduce((highest, { revision }) => Math.max(highest, revision), 0)
+  }
+
+  shardOf(key: string): Shard {
+    return this.shards[shardOfKey(key, this.sharding)] as Shard
   }
 
   get cachers(): Iterable<Cacher> {
@@ -307,15 +345,15 @@ export class WatchCache {
 
   /** Has the effect of etcd's progress notification on the caches of all kinds. */
   notifyProgress(): void {
-    for (const cacher of this.cachers) cacher.progressRevision = this.revision
+    for (const cacher of this.cachers) cacher.progressRevision = cacher.revision
   }
 
   #claim(resources: readonly Resource[]): void {
     for (const { stored } of resources) {
       const existing = this.#byName.get(stored.storagePrefix)
       if (existing?.format.kind === stored) continue
-      const cacher = new Cacher(stored, new EntryFormat(stored, this.#schemas))
-      cacher.reset(this.revision)
+      const cacher = new Cacher(stored, new EntryFormat(stored, this.#schemas), this.shardOf(prefixOf(stored)))
+      cacher.reset(cacher.revision)
       // If a cacher already exists, the kind's version or schema has changed. Its objects are loaded into the new
       // cacher, and its watches must restart.
       for (const entry of existing?.entries ?? []) cacher.load(entry)
@@ -335,7 +373,7 @@ export class WatchCache {
 
   /** Converts a stored object for `reset`, without modifying the cache. */
   toCachedObject(kv: StoredObject): CachedObject {
-    return this.#cacherOfKey(kv.key)?.entryOf(kv)?.packIfLarge() ?? copyOf(kv)
+    return this.cacherOfKey(kv.key)?.entryOf(kv)?.packIfLarge() ?? copyOf(kv)
   }
 
   reset(objects: readonly CachedObject[], revision: number): void {
@@ -345,12 +383,12 @@ export class WatchCache {
     for (const object of objects) {
       if (object.key.startsWith(rangesPrefix)) this.allocatedKeys.add(object.key)
       else {
-        const cacher = this.#cacherOfKey(object.key)
+        const cacher = this.cacherOfKey(object.key)
         if (cacher !== undefined) cacher.load(object)
         else this.#unclaimed.set(object.key, object)
       }
     }
-    this.revision = revision
+    for (const shard of this.shards) shard.revision = revision
     this.staleSinceMs = undefined
     this.hasDiverged = false
   }
@@ -359,8 +397,13 @@ export class WatchCache {
    * Applies a batch of store events. It skips those already applied, because a stream may be reopened at an earlier
    * revision.
    */
-  apply(batch: StoreWatchBatch, nowMs: number, onChange: (cacher: Cacher, event: CacheEvent) => void): void {
-    const appliedRevision = this.revision
+  apply(
+    shard: Shard,
+    batch: StoreWatchBatch,
+    nowMs: number,
+    onChange: (cacher: Cacher, event: CacheEvent) => void
+  ): void {
+    const appliedRevision = shard.revision
     for (const storeEvent of batch.events) {
       if (storeEvent.kv.modRevision <= appliedRevision) continue
       if (storeEvent.kv.key.startsWith(rangesPrefix)) {
@@ -368,7 +411,7 @@ export class WatchCache {
         else this.allocatedKeys.delete(storeEvent.kv.key)
         continue
       }
-      const cacher = this.#cacherOfKey(storeEvent.kv.key)
+      const cacher = this.cacherOfKey(storeEvent.kv.key)
       if (cacher === undefined) {
         if (storeEvent.type === 'delete') this.#unclaimed.delete(storeEvent.kv.key)
         else if (storeEvent.kv.key.startsWith(registryRoot))
@@ -381,7 +424,7 @@ export class WatchCache {
       this.#uncheckedBytes += bytesOf(event)
     }
     if (this.#uncheckedBytes >= historyCheckBytes) this.#trimHistories()
-    if (batch.revision > appliedRevision) this.revision = batch.revision
+    if (batch.revision > appliedRevision) shard.revision = batch.revision
   }
 
   /** Trims the largest histories first, so that kinds with small objects keep theirs. */
@@ -397,7 +440,7 @@ export class WatchCache {
     }
   }
 
-  #cacherOfKey(key: string): Cacher | undefined {
+  cacherOfKey(key: string): Cacher | undefined {
     if (!key.startsWith(registryRoot)) return undefined
     const start = registryRoot.length
     const firstSlash = key.indexOf('/', start)

@@ -17,7 +17,7 @@ function countMissedChanges({ catalogue, cache }: CacheReader, query: CacheQuery
   const resource = catalogue.all.find(
     ({ groupKind }) => groupKind.kind === query.kind && groupKind.group === query.group
   )
-  if (resource === undefined || query.revision > cache.revision) return undefined
+  if (resource === undefined || query.revision > cache.newestRevision) return undefined
   const cacher = cache.cacherOf(resource.stored)
   if (cacher.lastRevision <= query.revision) return 0
   const events = cacher.eventsSince(query.revision)
@@ -32,9 +32,6 @@ function countMissedChanges({ catalogue, cache }: CacheReader, query: CacheQuery
     entry?.key.startsWith(prefix) === true &&
     matchesLabels(labels.selector, entry.labels) &&
     matchesFields(fields.selector, entry)
-  const relevant = query.isOwnershipOnly
-    ? events.filter(({ type, entry }) => type === 'DELETED' && entry.hasGcFields)
-    : events
-  const missed = relevant.filter(({ entry, prev }) => isSelected(entry) || isSelected(prev))
+  const missed = events.filter(({ entry, prev }) => isSelected(entry) || isSelected(prev))
   return new Set(missed.map(({ entry }) => entry.key)).size
 }

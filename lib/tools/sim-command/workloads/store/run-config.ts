@@ -184,7 +184,7 @@ export function generateStoreRunConfig(
     remoteClients: random() < 0.5,
     args: {
       clusterId,
-      reportsDeadLeader: true, // A write that only waits for its timeout finds no bug.
+      requestTimeoutBaseMs: 0, // A write that only waits for its timeout finds no bug.
       ...withLogLimits(generateStoreArgs(random), load.logLimits),
       ...(load.leases === undefined ? {} : { leaseCheckpointEveryMs: load.leases.checkpointEveryMs })
     },

@@ -43,32 +43,26 @@ t.test('the store client looks up the current members after all known members ha
     return currentMembers
   }
   const client = new StoreClient(storeRefs('a', 'b'), context, { find })
-  const fail = (): void => client.failOver(client.current)
-  fail()
-  t.strictSame([client.current, flows.length], ['b', 0], 'the client tries the next member before it starts a lookup')
-  fail()
-  fail()
-  fail()
-  t.strictSame([client.current, flows.length], ['a', 1], 'only one lookup runs at a time')
+  const [a, b, c] = storeRefs('a', 'b', 'c')
+  t.strictSame([client.memberAfter(a), flows.length], ['b', 0], 'the client tries the next member before a lookup')
+  client.memberAfter(b)
+  t.strictSame([client.memberAfter(b), flows.length], ['a', 1], 'only one lookup runs at a time')
   flows.pop()?.next()
-  t.equal(client.current, 'a', 'an empty lookup result leaves the members unchanged')
+  t.equal(client.memberAfter(b), 'a', 'an empty lookup result leaves the members unchanged')
   currentMembers = storeRefs('c', 'b', 'd')
-  fail()
-  t.equal(client.current, 'b')
-  fail()
-  fail()
   flows.pop()?.next()
-  t.equal(client.current, 'b', 'the client keeps its current member if that is still listed')
-  fail()
-  fail()
-  t.strictSame([client.current, flows.length], ['c', 1], 'the client moves through d to c, and starts another lookup')
+  t.strictSame(
+    [a, b, c].map(failed => client.memberAfter(failed)),
+    ['c', 'd', 'b']
+  )
   const clientWithoutDiscovery = new StoreClient(storeRefs('a'), context)
-  clientWithoutDiscovery.failOver(clientWithoutDiscovery.current)
-  t.strictSame([clientWithoutDiscovery.current, flows.length], ['a', 1])
+  t.strictSame([clientWithoutDiscovery.memberAfter(a), flows.length], ['a', 0])
 })
 
+const idleContext = { nowMs: 0, run: () => undefined, isAcknowledgedBy: () => true }
+
 t.test('the store client asks the members in turn, and repeats a request at the next one', async t => {
-  const client = new StoreClient(['a', 'b', 'c'] as string[] as StoreRef[], { nowMs: 0, run: () => undefined })
+  const client = new StoreClient(['a', 'b', 'c'] as string[] as StoreRef[], idleContext)
   const write = (...responses: readonly object[]): string => {
     const success = [{ type: 'put', key: '/registry/pods/a', value: new Uint8Array(1) }]
     const flow = client.txn({ compares: [], success, failure: [] }, 1e6, true)
@@ -85,12 +79,11 @@ t.test('the store client asks the members in turn, and repeats a request at the 
   t.strictSame([write(succeeded), write(succeeded), write(succeeded)], ['a', 'b', 'c'])
   t.equal(write(failed('down'), succeeded), 'a b')
   t.equal(write(failed('no leader', 'this member is recovering'), succeeded), 'b c')
-  t.equal(client.current, 'a', 'the watch stays with its member')
 })
 
 t.test('a write waits for a stalled member as long as etcd would', async t => {
   const waitMs = (members: string[], isRepeatable: boolean, deadlineMs = 60_000) => {
-    const client = new StoreClient(members as StoreRef[], { nowMs: 0, run: () => undefined })
+    const client = new StoreClient(members as StoreRef[], idleContext)
     return (
       client.txn({ compares: [], success: [], failure: [] }, deadlineMs, isRepeatable).next().value as {
         timeoutMs: number

@@ -16,7 +16,12 @@ const large = { metadata: { name: 'a' }, data: randomBytes(750_000).toString('ba
 
 function put(cache: WatchCache, { prefix }: Cacher, value: Uint8Array) {
   const kv = { key: `${prefix}a`, value, modRevision: cache.revision + 1 }
-  cache.apply({ revision: kv.modRevision, events: [{ type: 'put', kv } as StoreEvent] }, 0, () => undefined)
+  cache.apply(
+    cache.shardOf(prefix),
+    { revision: kv.modRevision, events: [{ type: 'put', kv } as StoreEvent] },
+    0,
+    () => undefined
+  )
   return kv
 }
 

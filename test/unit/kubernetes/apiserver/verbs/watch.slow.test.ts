@@ -107,57 +107,6 @@ t.test('a watch starts with the current state or from the requested resource ver
   )
 })
 
-t.test('a component can restrict a watch to changes of owner references, finalizers and deletion', async t => {
-  const cluster = await TestCluster.start()
-  t.teardown(() => cluster.close())
-  const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'plain', uid: '7' }
-  const lookalikeJson = '{"metadata":{"finalizers":["x"],"ownerReferences":[]}}'
-  const objects: [string, object, object?][] = [
-    ['plain', {}],
-    ['owned', { ownerReferences: [owner] }],
-    [
-      'says-so',
-      { annotations: { 'last-applied': lookalikeJson, finalizers: 'x' }, labels: { deletionTimestamp: 'x' } },
-      { ownerReferences: lookalikeJson }
-    ],
-    ['held', { finalizers: ['example.com/held'] }],
-    ['large-owned', { ownerReferences: [owner] }, { much: 'much '.repeat(40_000) }],
-    ['large-plain', {}, { much: 'much '.repeat(40_000) }]
-  ]
-  await cluster.post(configMaps, { metadata: { name: 'early', finalizers: ['example.com/held'] } })
-  const ownershipWatch = cluster.watch(`${configMaps}?watch=1`, { heads: 'tied' })
-  await waitForEvents(cluster, ownershipWatch, 1)
-  for (const [name, metadata, data] of objects)
-    await cluster.post(configMaps, { metadata: { name, ...metadata }, data })
-  await cluster.patch(`${configMaps}/plain`, 'merge-patch+json', { metadata: { finalizers: ['example.com/held'] } })
-  await cluster.patch(`${configMaps}/plain`, 'merge-patch+json', { metadata: { finalizers: null } })
-  for (const name of ['plain', 'owned', 'held', 'large-owned'])
-    await cluster.patch(`${configMaps}/${name}`, 'merge-patch+json', {
-      metadata: { labels: { a: 'b' } },
-      data: { c: 'd' }
-    })
-  await cluster.remove(`${configMaps}/held`)
-  await cluster.remove(`${configMaps}/plain`)
-  await cluster.remove(`${configMaps}/owned`)
-  const all = [
-    'ADDED early',
-    'ADDED owned',
-    'ADDED held',
-    'ADDED large-owned',
-    'MODIFIED plain',
-    'MODIFIED plain',
-    'MODIFIED held',
-    'DELETED plain',
-    'DELETED owned'
-  ]
-  await waitForEvents(cluster, ownershipWatch, all.length)
-  t.strictSame(ownershipWatch.types, all)
-  t.equal(ownershipWatch.events[3]?.object.data, undefined, 'only the metadata of a large object is sent')
-  const laterWatch = cluster.watch(`${configMaps}?watch=1`, { heads: 'tied' })
-  await waitForEvents(cluster, laterWatch, 3)
-  t.strictSame(laterWatch.types, ['ADDED early', 'ADDED held', 'ADDED large-owned'])
-})
-
 t.test('informers receive deltas for known objects, and the full object when it is new to them', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
@@ -300,9 +249,11 @@ t.test('a read waits for a store that stalls for a few seconds, as it would with
 
 // The server never resends a create. After a lost response, the object may have been modified, in which case its uid
 // shows which request created it. It may also have been deleted, and must not be recreated.
-t.test('after a lost store response, the server checks the outcome instead of repeating the write', async t => {
-  // Only with quick timing does it do that for an update too.
-  const cluster = await TestCluster.start({ members: 2, storeTiming: { resendAfterMs: 1_000 } })
+t.test('after a lost store response, the server repeats no write, and checks the outcome of a creation', async t => {
+  const cluster = await TestCluster.start({
+    members: 2,
+    storeTiming: { requestTimeoutBaseMs: 0, keepaliveMs: 1_000, keepaliveTimeoutMs: 1_000 }
+  })
   t.teardown(() => cluster.close())
   const loseNextResponse = (meanwhile = (): void => undefined): void => {
     cluster.store.onTxn = () => {
@@ -324,13 +275,10 @@ t.test('after a lost store response, the server checks the outcome instead of re
   t.equal(read.metadata.uid, created.body.metadata.uid, 'the stored object is the one that this request created')
   loseNextResponse()
   const changed = await cluster.patch(`${configMaps}/once`, 'merge-patch+json', { data: { a: 'b' } })
-  t.equal(changed.status, 200)
-  t.equal(
-    changed.body.metadata.resourceVersion,
-    (await cluster.get(`${configMaps}/once`)).body.metadata.resourceVersion
-  )
+  t.equal(changed.status, 504)
+  t.strictSame((await cluster.get(`${configMaps}/once`)).body.data, { a: 'b' })
   loseNextResponse()
-  t.equal((await cluster.remove(`${configMaps}/once`)).status, 200)
+  t.equal((await cluster.remove(`${configMaps}/once`)).status, 504)
   t.equal((await cluster.get(`${configMaps}/once`)).status, 404)
 
   const editStored = (edit: (object: any) => void) => (): void => {

@@ -84,7 +84,10 @@ t.test('a scaling waits for the heal of its API server', async t => {
 
 t.test('a scaling that the store commits after its request has failed is kept', async t => {
   const noQuorum = '3000:kill:control-1/store:down,3000:kill:control-2/store:down'
-  const { values, omissions } = await checkLink(t, `${noQuorum},3010:scale:${web}:2,25000:heal`)
+  const { values, omissions } = await checkLink(
+    t,
+    `${noQuorum},3010:scale:${web}:2,25000:resume:control-1/store,30000:heal`
+  )
   t.strictSame([values[web].at(-1), omissions], ['[2,null]', []])
 })
 

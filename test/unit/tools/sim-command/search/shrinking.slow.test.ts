@@ -13,7 +13,7 @@ import { inlineRunner } from './inline-runner.js'
 const module = new URL('./flawed-seed.js', import.meta.url).href
 const workload = 'kv'
 const seedFirst = 1
-const seedsMax = 24
+const seedsMax = 72
 const forMs = 6_000
 const runsMax = 40
 
