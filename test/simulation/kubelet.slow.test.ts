@@ -163,3 +163,24 @@ t.test('a kubelet tries five times to write the status of its node before it wai
   cluster.wait(61)
   t.equal(cluster.get(nodePath).status.nodeInfo.osImage, 'kabuki')
 })
+
+t.test('the count of an Event includes the repetitions that its rate limit dropped', async t => {
+  const cluster = new Cluster(small)
+  const readinessProbe = { tcpSocket: { port: 80 }, periodSeconds: 1 }
+  cluster.runPod('web', { containers: [{ name: 'main', image: 'nginx', readinessProbe }] })
+  cluster.inject('fail-probe', 'pod/web', { probe: 'readiness' })
+  cluster.wait(330)
+  const [{ count }] = cluster.get(`${inDefault}/events?fieldSelector=reason%3DUnhealthy`).items
+  t.ok(count >= 250, `the count is ${count}`)
+})
+
+t.test('a second deletion does not shorten a stop that has begun', async t => {
+  const cluster = new Cluster(small)
+  const path = `${inDefault}/pods/deaf`
+  cluster.runPod('deaf', { containers: [{ name: 'main', image: 'busybox', command: ['sleep', '3600'] }] })
+  cluster.request('DELETE', path, { gracePeriodSeconds: 60 })
+  cluster.wait(5)
+  cluster.request('DELETE', path, { gracePeriodSeconds: 1 })
+  const seconds = cluster.until('the pod is gone', () => !cluster.try('GET', path).ok)
+  t.ok(seconds >= 50 && seconds <= 60, `${seconds} s`)
+})

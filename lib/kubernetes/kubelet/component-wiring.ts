@@ -161,7 +161,6 @@ export function assembleKubelet(
     { ctx, http: ctx.port(httpPort), workers, runtimes, facts, usage: measureUsage, csiDrivers: plugins?.csiDrivers },
     new KubeletAuth(ctx, client, node)
   )
-  const relistsWhenIdle = runtimes.defaultRuntime.capabilities.programs || options.togetherAtMs === undefined
   const syncLoop = new SyncLoop({
     ctx,
     client,
@@ -173,7 +172,6 @@ export function assembleKubelet(
     runtimes,
     runtimeMonitor,
     runtimeHealth,
-    relistsWhenIdle,
     evictor,
     plugins
   })
@@ -184,10 +182,7 @@ export function assembleKubelet(
     runtime: runtimes.defaultRuntime,
     runtimeHealth,
     isRebooted: podHost.isRebooted,
-    ...resolveNodeIntervals(
-      options,
-      runtimes.defaultRuntime.capabilities.programs ? undefined : podHost.timing.sharedStatusCheckMs
-    ),
+    ...resolveNodeIntervals(options),
     ...(plugins && { plugins: () => plugins.status }),
     onRegistered: () => {
       // Static pods start after the node has registered. An invalid manifest is reported in a single Event, which the

@@ -23,8 +23,6 @@ interface SyncLoopDependencies {
   readonly runtimes: NodeRuntimes
   readonly runtimeMonitor: RuntimeMonitor
   readonly runtimeHealth: RuntimeHealth
-  /** Thousands of simulated nodes do not relist periodically. Their runtime cannot hang by itself. */
-  readonly relistsWhenIdle: boolean
   readonly evictor: Evictor
   readonly plugins: KubeletPlugins | undefined
 }
@@ -58,7 +56,7 @@ export class SyncLoop {
   }
 
   *run(): Flow<void> {
-    const { ctx, workers, runtimes, runtimeMonitor, relistsWhenIdle, evictor, plugins } = this.#dependencies
+    const { ctx, workers, runtimes, runtimeMonitor, evictor, plugins } = this.#dependencies
     for (const runtime of runtimes.all) yield* this.#recover(runtime)
     if (plugins !== undefined) yield* plugins.start()
     if (this.#isNodeRegistered) this.#watchPods()
@@ -67,7 +65,7 @@ export class SyncLoop {
     for (;;) {
       yield* sleep('monotonic', relistIntervalMs)
       if (workers.size !== this.#publishedPodCount) this.#publishFacts()
-      if (relistsWhenIdle) runtimeMonitor.checkAll()
+      runtimeMonitor.checkAll()
     }
   }
 
@@ -92,7 +90,7 @@ export class SyncLoop {
     const initialPods: Pod[] = []
     informer.addHandler({
       add: (pod, isInitial) => (isInitial ? void initialPods.push(pod) : workers.add(pod)),
-      update: (_old, pod) => workers.add(pod),
+      update: (old, pod) => (old === pod ? undefined : workers.add(pod)),
       delete: pod => workers.delete(pod)
     })
     informer.whenSynced(() => {

@@ -22,8 +22,6 @@ export interface KubeletTiming {
   readonly registryRate: RateLimit
   /** How long a pull takes if the runtime asks no registry. */
   readonly standInPullMs: number
-  /** How often a simulated node that shares a thread checks its status. With thousands, that is their main cost. */
-  readonly sharedStatusCheckMs: number
   /** How often the metrics server scrapes the node. With 0, it has the present usage. */
   readonly metricsResolutionMs: number
 }
@@ -40,7 +38,6 @@ export const defaultKubeletTiming: KubeletTiming = {
   registryRate: { qps: 5, burst: 10 },
   // Faster pulls would exceed the rate, which those from a real registry rarely do.
   standInPullMs: 200,
-  sharedStatusCheckMs: 10_000,
   // This is the value in metrics-server's manifests.
   metricsResolutionMs: 15_000
 }

@@ -54,7 +54,7 @@ export class SchedulerInformers {
     }
     informer.addHandler({
       add: set,
-      update: (_old, object) => set(object),
+      update: (old, object) => (old === object ? undefined : set(object)),
       delete: object => {
         recordRevision(object)
         this.#apply(handler.delete, object)

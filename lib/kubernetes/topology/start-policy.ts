@@ -2,11 +2,7 @@
 
 import type { ChildSpec } from '../../runtime/supervisor/index.js'
 import type { ClusterConfig } from './cluster-config.js'
-import type { ClusterNode } from './nodes.js'
 import type { ClusterEnvironment } from './settings-provided-by-host.js'
-import { threadGroupOf } from './threads.js'
-
-const eagerRuntimesMax = 32
 
 export const startingOnDemand = (child: ChildSpec): ChildSpec => ({ ...child, onDemand: true })
 
@@ -16,14 +12,8 @@ export const startingOnDemand = (child: ChildSpec): ChildSpec => ({ ...child, on
  */
 export const countingRestarts = (child: ChildSpec): ChildSpec => ({ ...child, countsRestarts: true })
 
-/** Starting the runtimes of a thousand simulated nodes would add a third to the start of their cluster. */
-export const hasRuntimeOnDemand = (
-  config: ClusterConfig,
-  environment: ClusterEnvironment,
-  node: ClusterNode
-): boolean =>
-  config.runtime !== 'simulated' ||
-  ((node.configured?.position ?? 0) >= eagerRuntimesMax && threadGroupOf(config, environment, node) !== undefined)
+/** A runtime that runs programs needs a thread of its own. */
+export const hasRuntimeOnDemand = ({ runtime }: ClusterConfig): boolean => runtime !== 'simulated'
 
 /**
  * The DNS server starts on demand unless there can be real pods. Their lookups bypass the fabric, and so could not

@@ -150,7 +150,7 @@ function nodeActors(config: ClusterConfig, environment: ClusterEnvironment, node
     countingRestarts(inOwnThread(`${machine}/kubelet`, 'kubelet', kubeletArgs(config, environment, node))),
     threadGroup
   )
-  const isOnDemand = hasRuntimeOnDemand(config, environment, node)
+  const isOnDemand = hasRuntimeOnDemand(config)
   const runtimes = runtimeActors(config, environment, node).map(child => (isOnDemand ? startingOnDemand(child) : child))
   if (!hasPodNetwork(config, environment)) return [kubelet, ...runtimes]
   const kubeProxy = withSharedThread(

@@ -12,8 +12,9 @@ import type { ActorDetails, Clock, DeferredReply, Delay, Failure, Flow, Sink } f
 import { Rejection } from './actor-definition.js'
 import type { ActorMeter } from './actor-meter.js'
 import { unattributed } from './attribution.js'
-import { isHealthCheck } from './connection.js'
+import { isAnsweredByRuntime } from './connection.js'
 import { createCellContext } from './context.js'
+import type { DispatcherHost } from './dispatcher-host.js'
 import type { ActorFacts, AnyActor, Effect, Envelope } from './envelope.js'
 import { type IncomingRequest, IncomingRequests, type RequestKey } from './incoming-requests.js'
 import { type CallerCell, IncomingStreams } from './incoming-streams.js'
@@ -33,6 +34,7 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
   readonly effects: Effect[] = []
   readonly waits: Waits
   clocks: Clocks // The clocks that the actor reads.
+  network: Pick<DispatcherHost, 'isAcknowledged'> | undefined
   facts: ActorFacts = {}
   request: Envelope | undefined // The message that the current turn is handling.
   attribution: Attribution = unattributed // Why the code that is running now was started.
@@ -227,7 +229,7 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
   }
 
   #replyWithoutHandler({ type }: Envelope): true | Rejection {
-    return isHealthCheck(type) || new Rejection('unknown message', `${this.actor.name} does not accept ${type}`)
+    return isAnsweredByRuntime(type) || new Rejection('unknown message', `${this.actor.name} does not accept ${type}`)
   }
 
   #handleOpen(envelope: Envelope, handler: (ctx: unknown, state: unknown, body: unknown) => unknown): void {
@@ -450,6 +452,10 @@ export class Cell implements SinkOwner, CallerCell, FlowOwner {
     this.request = request
     if (!run.done) this.#undoLog.recordFlowStart(run)
     return run
+  }
+
+  disconnect(address: string): void {
+    this.#outgoingRequests.disconnect(address)
   }
 
   cancelFlow(run: FlowRun): void {

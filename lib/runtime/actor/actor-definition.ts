@@ -182,6 +182,13 @@ export interface Context<P, T extends string = never> {
    */
   monitor(actor: string): void
   demonitor(actor: string): void
+  /** Fails all of this actor's open requests and streams to another actor with `connection lost`. */
+  disconnect(actor: string): void
+  /**
+   * Returns whether another actor's machine acknowledges packets, as TCP would report. A paused actor's machine does,
+   * but one that is cut off or has no power does not.
+   */
+  isAcknowledgedBy(actor: string): boolean
   port<Q>(kind: PortKind<Q>): Ref<Q>
   run(flow: Flow<void>): FlowHandle
   reply<V>(to: DeferredReply<V>, outcome: V | Rejection): void

@@ -20,10 +20,12 @@ import type {
 } from './actor-definition.js'
 import { ask, open, sleep } from './operations-generators-wait-for.js'
 
-/** The runtime answers these two requests for any actor that runs. The link model treats the first as TCP's SYN. */
+/** The runtime answers these requests for any actor that runs. The link model treats the first as TCP's SYN. */
 export const connectType = 'connection: connect'
 const pingType = 'connection: ping'
+const echoType = 'connection: echo'
 export const isHealthCheck = (type: string): boolean => type === connectType || type === pingType
+export const isAnsweredByRuntime = (type: string): boolean => isHealthCheck(type) || type === echoType
 
 /** The code with which requests and streams fail when their connection is given up. */
 export const connectionLost = 'connection lost'
@@ -37,6 +39,8 @@ export interface Keepalive {
   readonly connectTimeoutMs: number
 }
 
+type ConnectionContext = Pick<Context<unknown>, 'nowMs' | 'run' | 'disconnect'>
+
 /** `closed` is the state before the first response, and after the peer has died or refused. */
 type State = 'closed' | 'established' | 'givenUp'
 
@@ -45,7 +49,7 @@ const checkIntervalMsMin = 600
 
 export class Connection<Q> {
   readonly peer: Ref<Q>
-  readonly #ctx: Pick<Context<unknown>, 'nowMs' | 'run'>
+  readonly #ctx: ConnectionContext
   readonly #keepalive: Keepalive
   readonly #onGivenUp: () => void
   #state: State = 'closed'
@@ -54,7 +58,7 @@ export class Connection<Q> {
   #check: FlowHandle | undefined
 
   /** `onGivenUp` is called before the requests fail. */
-  constructor(ctx: Pick<Context<unknown>, 'nowMs' | 'run'>, peer: Ref<Q>, keepalive: Keepalive, onGivenUp = () => {}) {
+  constructor(ctx: ConnectionContext, peer: Ref<Q>, keepalive: Keepalive, onGivenUp = () => {}) {
     this.#ctx = ctx
     this.peer = peer
     this.#keepalive = keepalive
@@ -98,6 +102,17 @@ export class Connection<Q> {
   /** Returns whether the peer accepts a new connection in time. */
   *connect(timeoutMs = this.#keepalive.connectTimeoutMs): Flow<boolean> {
     return yield* this.#probe(connectType, timeoutMs)
+  }
+
+  /** Waits until the peer responds, or the connection is given up. Its timeout does not give the connection up. */
+  *awaitResponse(timeoutMs: number): Flow<void> {
+    yield* this.ask(timeoutMs, echoType as never, undefined as never)
+  }
+
+  /** Has the effect of a health check that times out. */
+  giveUp(): void {
+    this.#state = 'givenUp'
+    this.#ctx.disconnect(this.peer)
   }
 
   #monitored<I>(source: Source<I>): Source<I> {

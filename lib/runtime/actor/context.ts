@@ -99,6 +99,12 @@ class CellContext {
   demonitor(actor: string): void {
     this.#send('demonitor', actor, '', undefined)
   }
+  disconnect(actor: string): void {
+    this.#cell.disconnect(actor)
+  }
+  isAcknowledgedBy(actor: string): boolean {
+    return this.#cell.network?.isAcknowledged?.(this.self, actor) ?? true
+  }
   port(kind: PortKind<unknown>): string {
     const cached = this.#portAddresses.get(kind.name)
     if (cached !== undefined) return cached

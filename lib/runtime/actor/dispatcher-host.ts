@@ -40,6 +40,8 @@ export interface DispatcherHost extends Clocks {
    * between machines has a fault.
    */
   readonly shouldDivert?: ((envelope: Envelope) => boolean) | undefined
+  /** Returns false if the link between two actors is blocked, or if the receiver's machine has no power. */
+  isAcknowledged?(from: string, to: string): boolean
   nextIncarnation(): number
   random(address: string): Random
   /**

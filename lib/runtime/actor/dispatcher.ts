@@ -88,6 +88,7 @@ export class Dispatcher implements RouterOwner {
     const host = this.#host
     const cell = new Cell(address, actor, host.nextIncarnation(), host, host.random(address))
     const parentEntry = parent === undefined ? undefined : this.#actors.get(parent)
+    cell.network = host
     cell.keepsHistory = host.record !== undefined
     cell.keepsRealTime = (isPort(address) ? parentEntry?.cell.actor : actor)?.keepsRealTime === true
     this.clocks.attach(cell)

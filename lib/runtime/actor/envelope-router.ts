@@ -9,12 +9,6 @@ import type { DispatcherCounters, DispatcherHost } from './dispatcher-host.js'
 import type { ActorEntry } from './dispatcher-state-per-actor.js'
 import { downNotice, type Envelope, failureFor, isPort, ownerOf } from './envelope.js'
 
-/**
- * In a thread with more actors, such as the supervisors of a large cluster, mailboxes are searched before a loss is
- * reported. Each notification would otherwise cause the next, and together they would delay other messages by seconds.
- */
-const crowdedActorsMin = 128
-
 /** The methods of the dispatcher that the router calls. */
 export interface RouterOwner {
   /** Schedules an actor that has a message to handle. */
@@ -81,11 +75,10 @@ export class EnvelopeRouter {
    * unreachable.
    */
   handleActorsLost(addresses: readonly string[], reason: string): void {
-    const isCrowded = this.actorEntries.size > crowdedActorsMin
     // The notifications go through the mailbox, so they are handled after the dead actors' last messages, and not while
     // the recipient is paused or waiting for a save.
     for (const { cell, mailbox, children, monitoring } of this.actorEntries.values()) {
-      const mayBeAffected = cell.hasOpenRequests || (isCrowded ? mailbox.hasRequestFrom(addresses) : mailbox.size > 0)
+      const mayBeAffected = cell.hasOpenRequests || mailbox.hasRequestFrom(addresses)
       const notice = {
         kind: 'lost',
         to: cell.address,

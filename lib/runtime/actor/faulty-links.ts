@@ -84,7 +84,7 @@ export class FaultyLinks {
 
   /** Whether a connection waits only for its next retransmission. */
   get isBackingOff(): boolean {
-    return [...this.#queues.values()].some(({ from, to }) => !this.#isBlocked(from, to))
+    return [...this.#queues.values()].some(({ from, to }) => !this.isBlocked(from, to))
   }
 
   /** `from` and `to` are machines, or addresses on them. */
@@ -102,13 +102,13 @@ export class FaultyLinks {
 
   /** Returns whether an envelope must go through `send`. */
   affects({ from, to }: Envelope): boolean {
-    return this.#links.has(linkKeyOf(from, to)) || this.#isBlocked(from, to) || this.#queues.has(`${from}>${to}`)
+    return this.#links.has(linkKeyOf(from, to)) || this.isBlocked(from, to) || this.#queues.has(`${from}>${to}`)
   }
 
   /** Returns whether an envelope would have to wait, or be lost, whatever the chances are. */
   blocks(envelope: Envelope): boolean {
     const { from, to } = envelope
-    return !isSupervision(envelope) && (this.#isBlocked(from, to) || this.#queues.has(`${from}>${to}`))
+    return !isSupervision(envelope) && (this.isBlocked(from, to) || this.#queues.has(`${from}>${to}`))
   }
 
   send(envelope: Envelope, carry: Carry): void {
@@ -131,7 +131,7 @@ export class FaultyLinks {
 
   /** Retransmits at once wherever that can succeed. */
   skipBackOffs(): void {
-    for (const queue of [...this.#queues.values()]) if (!this.#isBlocked(queue.from, queue.to)) queue.restart()
+    for (const queue of [...this.#queues.values()]) if (!this.isBlocked(queue.from, queue.to)) queue.restart()
   }
 
   // Datagrams ---------------------------------------------------------------------------------------
@@ -151,7 +151,7 @@ export class FaultyLinks {
   // Connections -------------------------------------------------------------------------------------
 
   /** TCP needs both directions of a link, because of its acknowledgements. */
-  #isBlocked(from: string, to: string): boolean {
+  isBlocked(from: string, to: string): boolean {
     if (dropsAllTraffic(this.conditionOf(from, to))) return true
     return this.#transport === 'connections' && dropsAllTraffic(this.conditionOf(to, from))
   }
@@ -174,7 +174,7 @@ export class FaultyLinks {
     const random = this.#randomOf(first)
     const queue = new SendQueue(from, to, this.#host, {
       getsThrough: envelope => {
-        if (this.#isBlocked(from, to)) return false
+        if (this.isBlocked(from, to)) return false
         const { loss = 0 } = this.conditionOf(from, to)
         if (loss === 0 || random() >= loss) return true
         this.#host.onDropped(envelope ?? first)

@@ -76,7 +76,11 @@ export class OutgoingRequests {
     const { to } = wait
     const { lastRequestId } = this
     this.#giveUp(wait, { code: 'timeout', definite: false, detail: `no answer from ${to} in time` })
-    if (wait.name !== healthCheckName) return
+    if (wait.name === healthCheckName) this.disconnect(to, lastRequestId)
+  }
+
+  /** Fails the streams from an address, and the requests to it whose ID is at most `lastRequestId`. */
+  disconnect(to: string, lastRequestId = this.lastRequestId): void {
     const error: Failure = { code: connectionLost, definite: false, detail: `the connection to ${to} was lost` }
     this.#incomingStreams.abortStreamsFrom(to, error)
     for (const other of [...this.#pending.values()])

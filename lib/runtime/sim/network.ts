@@ -151,6 +151,10 @@ export class SimNetwork {
     else this.#faults.send({ ...downNotice(link.from.name, link.to.name, ''), kind }, carry)
   }
 
+  isBlocked(from: string, to: string): boolean {
+    return this.#faults.isActive && this.#faults.isBlocked(from, to)
+  }
+
   handleActorsLost(addresses: readonly string[]): void {
     this.#faults.handleActorsLost(addresses)
   }

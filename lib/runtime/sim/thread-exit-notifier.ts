@@ -12,11 +12,6 @@ export const powerLostReason = 'power lost'
 // The time until a thread is notified that another has died, as measured on real worker threads.
 const notificationDelayUs = 400
 const supervisorsThread = 'root/main'
-/**
- * Only a thread that has exchanged a message with the dead one can be waiting for it. Above this size no others are
- * notified, because the loss of a zone would take millions of notifications.
- */
-const broadcastMachinesMax = 128
 
 export class ThreadExitNotifier {
   readonly #world: World
@@ -58,7 +53,8 @@ export class ThreadExitNotifier {
     for (const machine of machines.values()) {
       for (const other of machine.threads.values()) {
         if ((other.dispatcher === undefined && !other.starting) || !shouldNotify(other)) continue
-        if (machines.size > broadcastMachinesMax && !thread.links.has(other) && !other.links.has(thread)) continue
+        // Only a thread that has exchanged a message with the dead one can be waiting for it.
+        if (!thread.links.has(other) && !other.links.has(thread)) continue
         const notify = (): void => other.enqueueJob(() => other.dispatcher?.handleActorsLost(addresses, reason))
         const link = network.link(thread, other)
         network.sendReliably(link, 'down', notify, timeline.nowUs + notificationDelayUs)

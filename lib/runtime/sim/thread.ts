@@ -324,6 +324,10 @@ export class SimThread implements DispatcherHost, LinkedQueueNode<SimThread> {
     return this.isHalted || (this.#world.interceptor?.interceptSend(envelope, this) ?? this.transmit(envelope))
   }
 
+  isAcknowledged(from: string, to: string): boolean {
+    return !this.#world.network.isBlocked(from, to) && !this.#world.exitNotifier.isPoweredOff(to)
+  }
+
   transmit(envelope: Envelope): boolean {
     const world = this.#world
     const to = world.threadOf(envelope.to) ?? world.findMachine(machineOf(envelope.to))?.kernel

@@ -154,6 +154,10 @@ export class Thread implements DispatcherHost, ThreadControl, PortServices, Netw
     return this.#network.shouldDivert
   }
 
+  isAcknowledged(from: string, to: string): boolean {
+    return this.#network.isAcknowledged(from, to)
+  }
+
   nextIncarnation(): number {
     return this.#options.ordinal * incarnationsPerThread + ++this.#lastIncarnation
   }

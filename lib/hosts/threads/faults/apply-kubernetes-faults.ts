@@ -150,7 +150,8 @@ export class ClusterFaultHost extends ThreadsHost {
     return {
       ...super.appliers(),
       api: rules => this.#rules.enforce(rules),
-      links: links => setLinks(cluster, links, externalNodes),
+      links: () => setLinks(cluster, this.appliedConditions, externalNodes),
+      unpowered: () => setLinks(cluster, this.appliedConditions, externalNodes),
       traffic: rules => Promise.all([publishMachineAddresses(cluster, externalNodes), setTraffic(cluster, rules)]),
       disks: disks => applyDiskConditions(cluster.runtime, disks),
       volumes: faults => cluster.runtime.faultyVolumes.setConditions(pods => volumeConditionOf(faults, pods)),

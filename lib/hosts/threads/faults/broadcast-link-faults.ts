@@ -3,7 +3,7 @@
 import type { FaultConditions } from '../../../faults/index.js'
 import { loopback, publishExternalMachines, publishServerMachines } from '../../../io/network/index.js'
 import type { ActorArgsByName } from '../../../kubernetes/topology/index.js'
-import { type LinkCondition, machineOf } from '../../../runtime/actor/index.js'
+import { machineOf } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import { networkFaultsOf } from '../../../runtime/threads/index.js'
 import type { ClusterActors } from '../read-only-cluster-views.js'
@@ -15,13 +15,14 @@ import type { Node } from './external-nodes.js'
  */
 export async function setLinks(
   cluster: ClusterActors,
-  links: Readonly<Record<string, LinkCondition>>,
+  { links, unpowered }: FaultConditions,
   externalNodes: readonly Node[]
 ): Promise<void> {
+  const faults = networkFaultsOf(links)
   // Each thread receives the addresses first, and then the faults.
   await Promise.all([
     publishMachineAddresses(cluster, externalNodes),
-    cluster.runtime.setFaults(networkFaultsOf(links))
+    cluster.runtime.setFaults(unpowered.length === 0 ? faults : { ...faults, unpowered })
   ])
 }
 

@@ -3,6 +3,8 @@
 //
 // The stop signal waits for the hook and, if the whole pod terminates, for the containers that must stop earlier. If
 // the grace period expires first, the signal is sent anyway, and SIGKILL follows after `graceSecondsMin`.
+//
+// As upstream, a stop that has begun keeps its grace period, even if the pod is deleted again with a shorter one.
 
 import { type Delay, delay, type Flow, type FlowHandle } from '../../../runtime/actor/index.js'
 import { ignoresStopSignal } from '../../container-environment/index.js'
@@ -96,10 +98,6 @@ export class ContainerStops {
       const stopping = this.#stopping?.get(container.name)
       const run = this.#owner.view(container.name)?.run
       if (stopping === undefined || run?.phase !== 'running') continue
-      // A second deletion may shorten the grace period.
-      if (view.termination?.cause === 'deleted') {
-        stopping.killAtMs = Math.min(stopping.killAtMs, nowMs + graceMs(this.#owner.pod, container, 'pod'))
-      }
       if (stopping.killAtMs <= nowMs || this.#shouldSignal(stopping, container, view)) {
         const outage = this.#host.runtimeHealth.outageOf(this.#host.runtime)
         if (outage !== undefined) {

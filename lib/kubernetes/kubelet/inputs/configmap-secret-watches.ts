@@ -99,7 +99,7 @@ export class ObjectWatches {
       }
       informer.addHandler({
         add: (object, initial) => initial || notify(object),
-        update: (_old, object) => notify(object),
+        update: (old, object) => (old === object ? undefined : notify(object)),
         delete: notify
       })
       informer.whenSynced(notify)
@@ -133,7 +133,7 @@ export class ObjectWatches {
     }
     entry.informer.addHandler({
       add: notify,
-      update: (_old, object) => notify(object),
+      update: (old, object) => (old === object ? undefined : notify(object)),
       delete: () => notify(undefined)
     })
     entry.informer.whenSynced(() => {

@@ -14,7 +14,8 @@ import {
   delay,
   type Flow,
   type FlowHandle,
-  sleep
+  sleep,
+  sleepBeforeRetry
 } from '../../../runtime/actor/index.js'
 import {
   type ApiClient,
@@ -56,11 +57,6 @@ export interface NodeIntervals {
   readonly leaseRenewMs: number
   readonly statusCheckMs: number // How often the status is checked for changes.
   readonly statusReportMs: number // How often the status is written even if it has not changed.
-  /**
-   * If set, all nodes in one thread do their periodic work at this offset into each period. Renewing a hundred Leases
-   * at once wakes no more threads and disks than renewing one. If absent, each node keeps its own schedule.
-   */
-  readonly togetherAtMs?: number
 }
 
 export interface NodeAgentOptions extends NodeIntervals {
@@ -83,30 +79,22 @@ export const nodeIntervalsDefault: NodeIntervals = {
   statusReportMs: 300_000
 }
 
-/** `sharedStatusCheckMs` is undefined unless the node is simulated. */
-export const resolveNodeIntervals = (
-  overrides: Partial<NodeIntervals>,
-  sharedStatusCheckMs: number | undefined
-): NodeIntervals => ({
+export const resolveNodeIntervals = (overrides: Partial<NodeIntervals>): NodeIntervals => ({
   leaseRenewMs: overrides.leaseRenewMs ?? nodeIntervalsDefault.leaseRenewMs,
-  statusCheckMs:
-    overrides.statusCheckMs ??
-    (overrides.togetherAtMs === undefined ? undefined : sharedStatusCheckMs) ??
-    nodeIntervalsDefault.statusCheckMs,
-  statusReportMs: overrides.statusReportMs ?? nodeIntervalsDefault.statusReportMs,
-  ...(overrides.togetherAtMs !== undefined && { togetherAtMs: overrides.togetherAtMs })
+  statusCheckMs: overrides.statusCheckMs ?? nodeIntervalsDefault.statusCheckMs,
+  statusReportMs: overrides.statusReportMs ?? nodeIntervalsDefault.statusReportMs
 })
 
-const retryMs = 200 // The time between attempts to register.
 const leaseTimeoutMs = 10_000
-/** Upstream's lease controller backs off like this while it cannot reach its Lease. */
-const leaseRetryMs = { min: 200, max: 7_000 }
+/** Upstream backs off like this while it cannot register, or cannot reach its Lease. */
+const retryMs = { min: 200, max: 7_000 }
+const leaseJitter = 0.04
 /** Upstream's `nodeStatusUpdateRetry`. */
 const statusAttemptsMax = 5
 /** Upstream's kubelet reports the node's status with the client of its heartbeats, which alone has a timeout. */
 const statusTimeoutMs = 10_000
-/** The shortest sleep, as a fraction of the period. It prevents a node that just woke from waking again immediately. */
-const delayFractionMin = 0.02
+/** A renewal is due at one of this many moments in a period, so that many nodes share the work of the store. */
+const momentsPerPeriod = 100
 const pauseMsMin = 5_000 // A timer that is this late shows that the kubelet was paused.
 /** A check that follows a pause this closely would see the Node from before it. */
 const staleAfterPauseMs = 1_000
@@ -160,14 +148,17 @@ export class NodeAgent {
 
   *#maintainNode(): Flow<void> {
     let registration = yield* this.#register()
-    for (; registration === undefined; registration = yield* this.#register()) yield* sleep('monotonic', retryMs)
+    this.#flows.push(this.#ctx.run(this.#maintainLease()))
+    for (let delayMs = retryMs.min; registration === undefined; delayMs = Math.min(2 * delayMs, retryMs.max)) {
+      yield* sleepBeforeRetry(delayMs)
+      registration = yield* this.#register()
+    }
     this.#options.onRegistered?.()
     this.#recordEvent('Starting', 'Starting kubelet.')
     if (registration.existing !== undefined) this.#recordRestartEvents(registration.existing)
-    this.#flows.push(this.#ctx.run(this.#maintainLease()))
     this.#options.nodeCache.addHandler({ update: (old, node) => this.#handleNodeChange(old, node) })
     for (;;) {
-      yield* this.#sleep(this.#nextDelayMs(this.#options.statusCheckMs, 0))
+      yield* this.#sleep(this.#options.statusCheckMs)
       this.#checkedAtMs = this.#ctx.clusterMs
       if (this.#ctx.nowMs - this.#resumedAtMs > staleAfterPauseMs) yield* this.#checkCachedNode()
     }
@@ -184,14 +175,10 @@ export class NodeAgent {
   }
 
   #recordRestartEvents(existing: Node): void {
-    const { facts, isRebooted, togetherAtMs } = this.#options
-    // Nodes that share a thread belong to a large cluster, whose start would take much longer with four more writes for
-    // each.
-    if (togetherAtMs === undefined) {
-      // Upstream computes a new Node at every start, and records its pressure conditions as changes.
-      this.#recordStatusEvents(conditionEvents([{ type: 'Ready', status: 'True' }], []))
-      this.#recordEvent('NodeAllocatableEnforced', 'Updated Node Allocatable limit across pods')
-    }
+    const { facts, isRebooted } = this.#options
+    // Upstream computes a new Node at every start, and records its pressure conditions as changes.
+    this.#recordStatusEvents(conditionEvents([{ type: 'Ready', status: 'True' }], []))
+    this.#recordEvent('NodeAllocatableEnforced', 'Updated Node Allocatable limit across pods')
     if (isRebooted === true && existing.status?.nodeInfo?.bootID)
       this.#recordEvent('Rebooted', `Node ${facts.name} has been rebooted, boot id: ${this.#bootId}`, 'Warning')
   }
@@ -289,26 +276,26 @@ export class NodeAgent {
 
   *#maintainLease(): Flow<void> {
     for (;;) {
-      for (let delayMs = leaseRetryMs.min; !(yield* this.#renew()); delayMs = Math.min(2 * delayMs, leaseRetryMs.max))
+      for (let delayMs = retryMs.min; !(yield* this.#renew()); delayMs = Math.min(2 * delayMs, retryMs.max))
         yield* sleep('cluster', Math.min(delayMs, this.#options.leaseRenewMs))
       this.#hasRenewed = true
-      // The jitter matches upstream. It keeps nodes that started together from renewing together.
-      yield* this.#sleep(this.#nextDelayMs(this.#options.leaseRenewMs, 0.04))
+      yield* this.#sleep(this.#nextRenewalInMs())
     }
   }
 
-  #nextDelayMs(periodMs: number, jitter: number): number {
-    const { togetherAtMs: sharedOffsetMs } = this.#options
-    if (sharedOffsetMs === undefined) return periodMs * (1 + (jitter === 0 ? 0 : jitter * this.#ctx.random()))
-    const delayMs = periodMs - ((this.#ctx.clusterMs - sharedOffsetMs) % periodMs)
-    return delayMs < periodMs * delayFractionMin ? delayMs + periodMs : delayMs
+  /** The jitter is upstream's. It keeps nodes that started together from renewing together. */
+  #nextRenewalInMs(): number {
+    const { leaseRenewMs } = this.#options
+    const stepMs = leaseRenewMs / momentsPerPeriod
+    const dueMs = this.#ctx.clusterMs + leaseRenewMs * (1 + leaseJitter * this.#ctx.random())
+    return Math.round(dueMs / stepMs) * stepMs - this.#ctx.clusterMs
   }
 
   #handleNodeChange(old: Node, node: Node): void {
     if (isUnreachable(node) && !isUnreachable(old)) this.#ctx.run(this.#checkAtNextPeriod())
   }
 
-  /** This keeps upstream's period for a simulated node, and lets a test skip the wait. */
+  /** A test can skip this wait. */
   *#checkAtNextPeriod(): Flow<void> {
     const periodMs = this.#options.leaseRenewMs
     const resumedAtMs = this.#resumedAtMs
@@ -344,14 +331,15 @@ export class NodeAgent {
     const renewal = this.#client.patch(resources.leases, leaseKey, { spec }, { timeoutMs, responseFields: [] })
     const renewed = yield* this.#heartbeats.send('could not renew its Lease', renewal)
     if (renewed.ok || !isNotFound(renewed)) return renewed.ok
+    let uid = this.#uid
     // A Lease that has disappeared may have been collected with its Node. As upstream, none is created without an
     // owner.
-    if (this.#hasRenewed) {
+    if (this.#hasRenewed || !this.registered) {
       const owner = yield* this.#client.get(resources.nodes, { name }, { timeoutMs })
       if (!owner.ok) return false
-      this.#uid = owner.value.metadata.uid ?? ''
+      uid = owner.value.metadata.uid
     }
-    const lease = nodeLease(name, this.#uid ?? '', this.#ctx.clusterMs)
+    const lease = nodeLease(name, uid ?? '', this.#ctx.clusterMs)
     const created = yield* this.#client.create(resources.leases, lease, { timeoutMs })
     if (!created.ok)
       this.#ctx.log('no lease', { node: name, reason: created.error.reason, message: created.error.message })

@@ -89,7 +89,7 @@ export class NodeShutdown {
       active.filter(pod => !isTerminal(pod))
     )) {
       const uids = new Set(pods.map(({ metadata }) => metadata.uid))
-      const group = (): readonly PodWorker[] => workers().filter(({ uid, pod }) => uids.has(uid) && !isTerminal(pod))
+      const group = (): readonly PodWorker[] => workers().filter(({ uid, isFinished }) => uids.has(uid) && !isFinished)
       for (const worker of group()) {
         const graceSeconds = Math.min(seconds, worker.pod.spec.terminationGracePeriodSeconds ?? graceSecondsDefault)
         worker.evict({ reason: 'Terminated', message, disruption: message, graceSeconds, why }, false)

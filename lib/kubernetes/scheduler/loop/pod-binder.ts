@@ -1,8 +1,8 @@
 // Runs the binding cycle of a pod. It prepares the pod's volumes and devices, binds the pod through an extender or the
 // API, and reports the result to the scheduler's cache.
 
-import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { type ApiClient, type ClientContext, isNotFound, resources } from '../../client/index.js'
+import type { Flow } from '../../../runtime/actor/index.js'
+import { type ApiClient, type ClientContext, isNotFound } from '../../client/index.js'
 import type { Extender } from '../extenders/extender.js'
 import type { PodInfo } from '../framework/pod-info.js'
 import { preBind } from '../pre-bind.js'
@@ -20,9 +20,6 @@ interface PodBinderDependencies {
   readonly writes: InFlightWrites
   readonly onBound: (pod: PodInfo) => void
 }
-
-const verifyTimeoutMs = 60_000
-const verifyRetryMs = 1_000
 
 export class PodBinder {
   readonly #dependencies: PodBinderDependencies
@@ -61,7 +58,7 @@ export class PodBinder {
       return yield* reporter.reportError(pod, `binding rejected: ${extenderResult}`)
     }
     const result = extenderResult ? ({ ok: true } as const) : yield* client.bind(target, nodeName)
-    if (result.ok || (!result.error.definite && (yield* this.#verifyBinding(pod, nodeName)))) {
+    if (result.ok) {
       core.bound(pod.uid)
       this.#dependencies.onBound(pod)
       // The Event is dated at the start of the binding, because the kubelet may already have started the pod.
@@ -75,6 +72,7 @@ export class PodBinder {
       })
       return
     }
+    // As upstream, the pod is forgotten even if the binding may have been stored.
     core.bindFailed(pod.uid, ctx.clusterMs)
     if (isNotFound(result)) return // The pod was deleted, which the informer will report.
     const { message, causes } = result.error
@@ -90,20 +88,5 @@ export class PodBinder {
       if (!extender.isIgnorable) return error
     }
     return false
-  }
-
-  /**
-   * Reads the pod to find out whether an indeterminate binding took effect. Until the read succeeds, the pod's
-   * resources stay reserved on the node.
-   */
-  *#verifyBinding(pod: PodInfo, nodeName: string): Flow<boolean> {
-    const { ctx, client } = this.#dependencies
-    for (;;) {
-      const result = yield* client.get(resources.pods, pod.pod.metadata, { timeoutMs: verifyTimeoutMs })
-      if (result.ok) return result.value.metadata.uid === pod.uid && result.value.spec.nodeName === nodeName
-      if (isNotFound(result)) return false
-      ctx.log('binding not verified', { pod: pod.key, message: result.error.message })
-      yield* sleep('monotonic', verifyRetryMs)
-    }
   }
 }

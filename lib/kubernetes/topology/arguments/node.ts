@@ -11,17 +11,11 @@ import type { ClusterNode } from '../nodes.js'
 import { isCloudInstance } from '../pools.js'
 import type { ClusterEnvironment } from '../settings-provided-by-host.js'
 import { hasRuntimeOnDemand } from '../start-policy.js'
-import { threadGroupOf } from '../threads.js'
 import { timingOf } from '../timing.js'
 
 /** A node that offers pods no CPU still starts those that request none. */
 const coresMin = 0.1
 const leaseRenewMsMax = 10_000
-/**
- * Limits how many nodes renew their leases at once. With a thousand, many temporary objects would survive the garbage
- * collector's young generation.
- */
-const leaseRenewalGroupMax = 100
 
 export function simulatedShimArgs(config: ClusterConfig, { capacity }: ClusterNode) {
   const cores = milliValue(quantity(capacity.cpu ?? (nodeCapacityDefault.cpu as string))) / 1000
@@ -35,10 +29,9 @@ export const shimArgs = (config: ClusterConfig, node: ClusterNode) => ({
 })
 
 export function kubeletArgs(config: ClusterConfig, environment: ClusterEnvironment, node: ClusterNode) {
-  const { name: machine, index, taints, capacity, allocatable, configured } = node
+  const { name: machine, index, taints, capacity, allocatable } = node
   const labels = environment.isAdvertised ? { ...node.labels, [standInLabel]: 'true' } : node.labels
   const [podPrefix = '', twinPrefix] = prefixesOf(config, environment, index)
-  const threadGroup = threadGroupOf(config, environment, node)
   // A kubelet renews its lease several times per grace period, as it does upstream.
   const leaseRenewMs = Math.min(leaseRenewMsMax, config.nodeGraceMs / 4)
   return {
@@ -56,7 +49,7 @@ export function kubeletArgs(config: ClusterConfig, environment: ClusterEnvironme
     ...(config.runtime === 'runc' && { nodeDns: dnsAddress(environment, config.serviceCidr) }),
     apiservers: apiserversOf(config, environment),
     runtime: config.runtime,
-    hasRuntimeOnDemand: hasRuntimeOnDemand(config, environment, node),
+    hasRuntimeOnDemand: hasRuntimeOnDemand(config),
     ...(environment.runc !== undefined && { runc: environment.runc }),
     ...(environment.mounts !== undefined && { mounts: environment.mounts }),
     ...(config.podDelayMs > 0 && { podDelayMs: config.podDelayMs }),
@@ -77,20 +70,8 @@ export function kubeletArgs(config: ClusterConfig, environment: ClusterEnvironme
       }),
     clientTiming: timingOf(config).client,
     timing: timingOf(config).kubelet,
-    leaseRenewMs,
-    ...(threadGroup !== undefined &&
-      configured !== undefined && { togetherAtMs: renewalOffsetMs(leaseRenewMs, configured, threadGroup.first) })
+    leaseRenewMs
   }
-}
-
-/** Groups of nodes renew their leases in turn. `first` is the position of the first node in the same thread. */
-function renewalOffsetMs(
-  periodMs: number,
-  { position, count }: NonNullable<ClusterNode['configured']>,
-  first: number
-): number {
-  const groupStart = position - ((position - first) % leaseRenewalGroupMax)
-  return Math.round((periodMs * groupStart) / count)
 }
 
 export function kubeProxyArgs(config: ClusterConfig, environment: ClusterEnvironment, { name, index }: ClusterNode) {

@@ -10,6 +10,8 @@ export interface NetworkFaults {
   readonly noise?: Readonly<Record<string, Omit<LinkCondition, 'cut' | 'delayMs'>>>
   /** If set, actors' messages are datagrams. I/O ports model TCP and UDP themselves. */
   readonly sendsDatagrams?: true
+  /** The machines that have no power. Their threads are paused, so nothing else has to treat them differently. */
+  readonly unpowered?: readonly string[]
 }
 
 export const noFaults: NetworkFaults = { cut: [], slowMs: {} }

@@ -4,7 +4,7 @@
 // Envelopes from this thread to one address leave in the order in which they were sent, even while the route is being
 // looked up. Undeliverable envelopes are reported to `NetworkEvents`. Only an injected fault drops them silently.
 
-import type { Activity, Envelope } from '../../actor/index.js'
+import { type Activity, type Envelope, machineOf } from '../../actor/index.js'
 import type { ThreadDirectory } from '../control-protocol.js'
 import { FaultyWires, type WireEvents } from './faulty-wires.js'
 import { FlushPolicy } from './flush-policy.js'
@@ -41,6 +41,7 @@ export class ThreadNetwork implements LinkEvents {
   readonly #linkWaiters = new Map<number, (() => void)[]>()
   /** The ordinals of the threads whose link has closed. Ordinals are never reused. */
   readonly #closedPeers = new Set<number>()
+  #unpowered: readonly string[] = []
   readonly #wires: FaultyWires
 
   constructor(
@@ -92,6 +93,11 @@ export class ThreadNetwork implements LinkEvents {
     return true
   }
 
+  isAcknowledged(from: string, to: string): boolean {
+    if (this.#wires.isActive && this.#wires.links.isBlocked(from, to)) return false
+    return this.#unpowered.length === 0 || !this.#unpowered.includes(machineOf(to))
+  }
+
   skipBackOffs(): void {
     this.#wires.links.skipBackOffs()
   }
@@ -116,6 +122,7 @@ export class ThreadNetwork implements LinkEvents {
   setFaults(faults: NetworkFaults): void {
     this.faults = linkConditionsOf(faults).size === 0 ? noFaults : faults
     this.#wires.set(faults)
+    this.#unpowered = faults.unpowered ?? []
   }
 
   close(): void {

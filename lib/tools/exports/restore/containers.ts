@@ -41,12 +41,10 @@ export function containerReportsOf(pod: Pod, nowMs: number): ExistingContainer[]
 
 export function withContainers(machine: MachineSpec, containers: readonly ExistingContainer[]): MachineSpec {
   const change = (child: ChildSpec): ChildSpec => {
-    const { onDemand: _, ...eager } = child
     if (child.actor === 'simulated-shim')
-      return { ...eager, args: { ...(child.args as object), containers }, countsRestarts: true }
-    if (child.actor === 'containers') return eager
+      return { ...child, args: { ...(child.args as object), containers }, countsRestarts: true }
     if (child.actor !== 'kubelet') return child
-    return { ...child, args: { ...(child.args as object), hasRuntimeOnDemand: false, inheritsPods: true } }
+    return { ...child, args: { ...(child.args as object), inheritsPods: true } }
   }
   return containers.length === 0 ? machine : { ...machine, children: machine.children.map(change) }
 }

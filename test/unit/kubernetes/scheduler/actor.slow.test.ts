@@ -162,7 +162,7 @@ t.test('a scheduler that is not the leader binds no pods', async t => {
   t.ok(world.runUntil(() => boundCount(store) === 1, world.nowMs + 30_000))
 })
 
-t.test('a failed binding is retried, unless it actually took effect', async t => {
+t.test('a failed binding is reported, and is retried unless it actually took effect', async t => {
   for (const isApplied of [false, true]) {
     for (const code of [403, 500]) {
       const { world, store, put } = setUp(31)
@@ -176,13 +176,8 @@ t.test('a failed binding is retried, unless it actually took effect', async t =>
       world.run(world.nowMs + 5000)
       t.strictSame(store.bindings, ['default/p x'])
       const failed = messages(store, 'FailedScheduling')
-      if (!isApplied) t.strictSame(failed, ['binding rejected: running Bind plugin "DefaultBinder": no'])
-      else if (code === 500)
-        t.strictSame(
-          [failed, messages(store, 'Scheduled').length],
-          [[], 1],
-          'the scheduler finds out that the binding took effect'
-        )
+      t.match(failed, [/^binding rejected: running Bind plugin "DefaultBinder": /])
+      t.equal(messages(store, 'Scheduled').length, isApplied ? 0 : 1)
     }
   }
 })
