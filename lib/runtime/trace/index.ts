@@ -28,7 +28,7 @@ export type {
   WriteId
 } from './history-entry.js'
 export { encodeMessageBatches } from './message-batch.js'
-export { ownershipOnlySuffix, summarizeJsonMessage, summarizeMessage, summaryLengthMax } from './message-summary.js'
+export { summarizeJsonMessage, summarizeMessage, summaryLengthMax } from './message-summary.js'
 export { isElectionBatch, parseRaftSummary, type RaftMessageSummary } from './raft-summary.js'
 export type {
   ActionRecord,

@@ -8,11 +8,6 @@ import { hiddenText } from './redaction/private-text.js'
 import { summarizeWatchEvents } from './watch-event-summary.js'
 
 export const summaryLengthMax = 160
-/**
- * The suffix for a request that only concerns owner references, finalizers and deletions, such as those of the garbage
- * collector.
- */
-export const ownershipOnlySuffix = ' (ties only)'
 const textLengthMax = 60
 const keyLengthMax = 140
 const fieldsMax = 8
@@ -56,14 +51,9 @@ function formatLiteralFields(fields: Fields, depth: number): string {
   return [...parts, ...(names.length > fieldsMax ? ['…'] : [])].join(', ')
 }
 
-/**
- * Returns the method and path. For a request over HTTP, it adds the user agent and the request ID. A request with
- * `heads: 'tied'` gets `ownershipOnlySuffix` instead.
- */
-function summarizeRequest({ method, path, id, headers, heads }: Request): string {
+/** Returns the method and path. For a request over HTTP, it adds the user agent and the request ID. */
+function summarizeRequest({ method, path, id, headers }: Request): string {
   const requestLine = `${method} ${path}`
-  if (heads === 'tied')
-    return truncate(requestLine, summaryLengthMax - ownershipOnlySuffix.length) + ownershipOnlySuffix
   if (typeof id !== 'number' || !isRecord(headers)) return truncate(requestLine, summaryLengthMax)
   const [agent = ''] = /^[^/\s]+/.exec(String(headers['user-agent'] ?? '')) ?? []
   const callerSuffix = ` by ${truncate(agent === '' ? 'somebody' : agent, textLengthMax)} (${id})`
@@ -78,7 +68,6 @@ interface Request {
   readonly path: string
   readonly id?: unknown
   readonly headers?: unknown
-  readonly heads?: unknown
 }
 
 const isRequest = (body: unknown): body is Request =>
@@ -91,6 +80,20 @@ const isStreamOpenBody = (body: unknown): body is readonly [number, unknown] =>
 /** Whether the value is a store event, which says what happened to a key. */
 const isEvent = (value: Fields): value is Fields & { readonly kv: { readonly key: string } } =>
   typeof value.type === 'string' && isRecord(value.kv) && typeof value.kv.key === 'string'
+
+interface StoreEvent {
+  readonly kv: { readonly modRevision: number }
+}
+
+const isStoreBatch = (value: Fields): value is Fields & { readonly events: readonly StoreEvent[] } =>
+  typeof value.revision === 'number' && Array.isArray(value.events) && isRecord(value.events[0]?.kv)
+
+/** A batch's own revision can be that of a write to a key that its watch does not select. */
+function withRevisionsOfEvents(events: readonly StoreEvent[]): Fields {
+  const revision = events.at(-1)?.kv.modRevision
+  const first = events[0]?.kv.modRevision
+  return { revision, from: events.length > 1 ? first : undefined, events }
+}
 
 const isTransaction = (value: Fields): value is Fields & { readonly success: readonly unknown[] } =>
   Array.isArray(value.compares) && Array.isArray(value.success)
@@ -110,6 +113,7 @@ function summarizeValue(value: unknown, depth: number): string {
   if (Array.isArray(value)) return summarizeList(value, depth)
   if (!isRecord(value)) return String(value)
   if (isEvent(value)) return `${value.type} ${truncate(value.kv.key, keyLengthMax)}`
+  if (isStoreBatch(value)) return summarizeFields(withRevisionsOfEvents(value.events), depth)
   return isTransaction(value) ? summarizeTransaction(value.success) : summarizeFields(value, depth)
 }
 

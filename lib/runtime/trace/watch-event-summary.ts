@@ -25,16 +25,19 @@ interface HttpWrite {
   readonly revision?: number
 }
 
-/** Returns undefined unless the body is a chunk of a Kubernetes watch, sent either between actors or over HTTP. */
+/**
+ * Returns undefined unless the body is a chunk of a Kubernetes watch, sent either between actors or over HTTP, or has
+ * changes that a shared informer passes on.
+ */
 export function summarizeWatchEvents(body: unknown): string | undefined {
   const write = (body ?? {}) as HttpWrite
   const chunks = Array.isArray(body) ? body : [write.bytes]
-  const events = chunks.every(isEventChunk) ? chunks.flatMap(parseEvents) : []
+  const events = chunks.every(isEventChunk) ? chunks.flatMap(parseEvents) : chunks.filter(isSharedChange)
   const last = events.at(-1)
   if (last === undefined) return summarizeUnparsedWrite(write)
   const summaries = events.slice(0, eventsMax).map(({ type, object: { kind = '', reason, metadata = {} } }) => {
     const name = [metadata.namespace, metadata.name].filter(Boolean).join('/')
-    return [type, kind, name || reason].filter(Boolean).join(' ')
+    return [type.toUpperCase(), kind, name || reason].filter(Boolean).join(' ')
   })
   const more = events.length > eventsMax ? `; and ${events.length - eventsMax} more` : ''
   const isWrapped = write.ids !== undefined && events.some(({ object }) => wrapperKinds.includes(object.kind ?? ''))
@@ -70,6 +73,11 @@ const isEventChunk = (value: unknown): value is Uint8Array =>
   value instanceof Uint8Array &&
   value.length <= bytesMax &&
   [...eventPrefix].every((letter, at) => value[at] === letter.charCodeAt(0))
+
+function isSharedChange(value: unknown): value is WatchEvent {
+  const { type, object } = (value ?? {}) as Partial<WatchEvent>
+  return (type === 'put' || type === 'delete') && object?.metadata?.resourceVersion !== undefined
+}
 
 const decoder = new TextDecoder()
 /** Parsed events are cached because many watchers receive the same bytes. */

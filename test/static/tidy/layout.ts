@@ -727,6 +727,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('runtime', 'std trace'),
       ...api,
       ...of('kubernetes', 'health scheduler'),
+      'lib/store/storage',
       'lib/faults',
       ...of('observability/history', 'why cluster story'),
       'lib/tools/dashboard/actions'

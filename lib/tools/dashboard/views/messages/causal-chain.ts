@@ -167,7 +167,8 @@ class ConsequenceSearch {
     if (delivered !== undefined)
       return (
         this.#revisions.has(delivered) ||
-        (message.cause === this.#selected.id && carriesRevision(this.#selected, delivered))
+        this.#deliveries.has(`${message.from} ${delivered}`) ||
+        (message.from === this.#selected.to && carriesRevision(this.#selected, delivered))
       )
     const write = attributedWrite(this.#causes, this.#effects.get(message.id), message.atUs)
     if (write === undefined) return ids.has(message.cause)

@@ -6,7 +6,7 @@ import { type MessageRecord, parseWatchEventSummary } from '../../../../runtime/
 import { apiCallOf } from './parse-api-request.js'
 
 const writeResponsePattern = /^succeeded true, revision (\d+)/
-const watchBatchPattern = /^revision (\d+), events (.*)$/
+const watchBatchPattern = /^revision (\d+)(?:, from (\d+))?, events (.*)$/
 
 /** Returns the revision in a store's response to a successful write. */
 export function writtenRevisionOf({ kind, text }: MessageRecord): number | undefined {
@@ -19,15 +19,16 @@ export interface RevisionRange {
   readonly last: number
 }
 
-/** The range of revisions in a store's watch message. */
+/** The range of revisions in a store's watch message. Traces up to format 4 have only the last one. */
 export function watchRevisionsOf({ kind, text }: MessageRecord): RevisionRange | undefined {
-  const [, revision, events = ''] = kind === 'items' ? (watchBatchPattern.exec(text) ?? []) : []
-  if (revision === undefined) return undefined
+  const [, revision, from, events = ''] = kind === 'items' ? (watchBatchPattern.exec(text) ?? []) : []
+  if (revision === undefined || events === 'none') return undefined
+  if (from !== undefined) return { first: Number(from), last: Number(revision) }
   const count = events.matchAll(/(?:^|, )(\d+) [a-z]+/g).reduce((sum, [, number]) => sum + Number(number), 0)
   return { first: Number(revision) - Math.max(1, count) + 1, last: Number(revision) }
 }
 
-/** The revision of the last event in an apiserver's watch message. */
+/** The revision of the last event in a watch message of an API server, or of a shared informer. */
 export const deliveredRevisionOf = ({ kind, type, text }: MessageRecord): number | undefined =>
   kind === 'items' || type === 'write' ? parseWatchEventSummary(text)?.revision : undefined
 

@@ -3,8 +3,9 @@
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
 import type { MessageRecord } from '../../../../runtime/trace/index.js'
+import { isApiserver } from '../watches/watch-streams.js'
 import { writtenKeyOf } from './message-descriptions.js'
-import { findApiRequest, watchRevisionsOf, writtenRevisionOf } from './message-revision-links.js'
+import { deliveredRevisionOf, findApiRequest, watchRevisionsOf, writtenRevisionOf } from './message-revision-links.js'
 
 export interface RequestEffect {
   /** The object's store key, such as `pods/default/web-1`. */
@@ -42,8 +43,8 @@ export function findRequestEffects(
     }
     const range = watchRevisionsOf(message)
     if (range !== undefined && range.first === range.last) revisionByWatchMessage.set(id, range.last)
-    if (range === undefined && kind === 'items')
-      byRevision.get(revisionByWatchMessage.get(cause) ?? 0)?.notifiedWatchers.add(to)
+    if (kind === 'items' && isApiserver(message.from))
+      byRevision.get(revisionByWatchMessage.get(cause) ?? deliveredRevisionOf(message) ?? 0)?.notifiedWatchers.add(to)
   }
   return byRequest
 }

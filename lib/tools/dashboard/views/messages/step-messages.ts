@@ -42,9 +42,7 @@ export function messagesOfStep(
   for (const message of history.messages.slice(first, first + scannedMax)) {
     if (isDashboardMessage(message)) continue
     if (deliveredRevisionOf(message) === revision && readers.includes(message.to)) {
-      const batch = history.message(message.cause)
-      if (batch !== undefined && carriesRevision(batch, revision)) found.push(batch)
-      found.push(message)
+      found.push(...hopsTo(history, message, revision))
     } else if (!isAnswered && message.kind !== 'items' && serving.has(message.cause)) {
       serving.add(message.id)
       found.push(message)
@@ -52,6 +50,14 @@ export function messagesOfStep(
     }
   }
   return found
+}
+
+/** Returns a watch message after those that brought its revision to its sender. */
+function hopsTo(history: ClusterHistory, message: MessageRecord, revision: number): MessageRecord[] {
+  const cause = history.message(message.cause)
+  return cause !== undefined && carriesRevision(cause, revision)
+    ? [...hopsTo(history, cause, revision), message]
+    : [message]
 }
 
 /**
@@ -65,7 +71,8 @@ export function lastBurstOf(messages: readonly MessageRecord[]): readonly Messag
   return messages.slice(Math.max(0, start))
 }
 
-export function carriesRevision(storeBatch: MessageRecord, revision: number): boolean {
-  const range = watchRevisionsOf(storeBatch)
-  return range !== undefined && range.first <= revision && revision <= range.last
+export function carriesRevision(watchMessage: MessageRecord, revision: number): boolean {
+  const range = watchRevisionsOf(watchMessage)
+  if (range === undefined) return deliveredRevisionOf(watchMessage) === revision
+  return range.first <= revision && revision <= range.last
 }

@@ -7,7 +7,6 @@ import type { TracedObject } from '../../../../runtime/trace/index.js'
 import { exclusionOf, resourceOf, watchQueryOf } from './watch-query.js'
 
 interface LastChange {
-  readonly isDeletion: boolean
   readonly revision: number
   /** For a deletion, this is the last version of the object. */
   readonly object: TracedObject
@@ -25,15 +24,15 @@ function lastChangesByResource(history: ClusterHistory): Map<string, LastChange[
   const changes = new Map<string, LastChange[]>()
   for (const { key, revision, object: last } of history.objectRecordsAt(history.untilUs)) {
     const object = last ?? history.objectVersions(key).findLast(version => version.object !== null)?.object
-    if (object) changes.getOrInsert(resourceOf(object.kind), []).push({ revision, object, isDeletion: last === null })
+    if (object) changes.getOrInsert(resourceOf(object.kind), []).push({ revision, object })
   }
   return changes
 }
 
 function countMissed(cache: CacheQuery, changes: readonly LastChange[]): number {
-  const { kind, namespace, labelSelector: labelText, fieldSelector: fieldText, isOwnershipOnly, revision } = cache
+  const { kind, namespace, labelSelector: labelText, fieldSelector: fieldText, revision } = cache
   if (revision === 0) return 0
   const query = watchQueryOf({ resource: resourceOf(kind), namespace, labelText, fieldText })
-  const newer = changes.filter(change => change.revision > revision && (change.isDeletion || !isOwnershipOnly))
+  const newer = changes.filter(change => change.revision > revision)
   return newer.filter(({ object }) => exclusionOf(query, object) === undefined).length
 }

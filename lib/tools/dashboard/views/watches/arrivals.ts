@@ -6,6 +6,7 @@
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
 import type { MessageRecord } from '../../../../runtime/trace/index.js'
 import { deliveredRevisionOf, watchRevisionsOf } from '../messages/message-revision-links.js'
+import { isProgressOnly } from './store-streams.js'
 import { isStoreMember, type Watcher, type WatchStream } from './watch-streams.js'
 import type { Write } from './writes.js'
 
@@ -68,7 +69,7 @@ function searchBatches(history: ClusterHistory, watcher: Watcher, stream: WatchS
   let unreadUs = Number.POSITIVE_INFINITY
   for (const message of batches) {
     const { sentUs, atUs, text } = message
-    if (sentUs < sought.sinceUs || text === 'none') continue
+    if (sentUs < sought.sinceUs || text === 'none' || isProgressOnly(message)) continue
     if (watcher.isExternal && sentUs < stream.openedUs && stream.request !== undefined) continue
     const revision = deliveredRevisionOf(message) ?? watchRevisionsOf(message)?.last
     const isCarrier = (revision === undefined || revision >= sought.revision) && sought.isCarrier(message)

@@ -72,7 +72,7 @@ export class FanOut {
     this.#losses = losses
     this.write = write
     const watchers = index.watchersOf(write.resource).filter(watcher => this.#wasWatching(watcher))
-    const servers = this.#serverAddresses(watchers).map(address => index.storeWatcherOf(address))
+    const servers = this.#serverAddresses(watchers).map(address => index.storeWatcherOf(address, write.key))
     const { revision } = write
     const isCarrier = storeCarrierOf(history, write)
     // The first search finds the time of the commit. The second can then ignore the gaps before it.

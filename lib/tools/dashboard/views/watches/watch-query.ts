@@ -1,14 +1,11 @@
 // Parses the request of a watch, and decides as an API server does whether the watch selects a change.
 
-import {
-  type ApiObject,
-  hasOwnerOrDeletionState,
-  matchesLabels,
-  parseLabelSelector,
-  type Selector
-} from '../../../../kubernetes/object/index.js'
+import { matchesLabels, parseLabelSelector, type Selector } from '../../../../kubernetes/object/index.js'
 import { percentDecode } from '../../../../runtime/std/index.js'
-import { ownershipOnlySuffix, type TracedObject } from '../../../../runtime/trace/index.js'
+import type { TracedObject } from '../../../../runtime/trace/index.js'
+
+/** In traces of 0.9.0 and earlier, this marks a watch of the garbage collector. */
+const ownershipOnlySuffix = ' (ties only)'
 
 export interface WatchQuery {
   /** The plural name, such as `pods`. */
@@ -139,8 +136,7 @@ export function filterOf(query: WatchQuery, { before, after }: ObjectChange): st
 }
 
 function ownershipOf(object: TracedObject | undefined): string {
-  if (object === undefined || !hasOwnerOrDeletionState(object as ApiObject)) return ''
-  const { ownerReferences, finalizers, deletionTimestamp } = object.metadata
+  const { ownerReferences = [], finalizers = [], deletionTimestamp } = object?.metadata ?? { name: '' }
   return JSON.stringify([ownerReferences, finalizers, deletionTimestamp])
 }
 

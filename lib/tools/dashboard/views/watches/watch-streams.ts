@@ -5,6 +5,7 @@
 
 import type { ClusterHistory } from '../../../../observability/history/cluster/index.js'
 import { type MessageRecord, parseWatchEventSummary, type WatchRecord } from '../../../../runtime/trace/index.js'
+import { selectStoreStreams } from './store-streams.js'
 import { parseWatchRequest, resourceOf, type WatchQuery, type WatchRequest, watchQueryOf } from './watch-query.js'
 
 export interface WatchStream {
@@ -86,11 +87,10 @@ export class WatchIndex {
     return this.#byResource.get(resource) ?? []
   }
 
-  /** Returns an API server as a watcher of the store, with the streams of all its incarnations. */
-  storeWatcherOf(server: string): Watcher {
-    const streams = this.watchersOf(storeQuery.resource).flatMap(({ name, streams }) =>
-      name === server ? streams : []
-    )
+  /** Returns an API server as a watcher of one key in the store, with the streams of all its incarnations. */
+  storeWatcherOf(server: string, key: string): Watcher {
+    const all = this.watchersOf(storeQuery.resource).flatMap(({ name, streams }) => (name === server ? streams : []))
+    const streams = selectStoreStreams(all, `/registry/${key}`)
     return { name: server, isExternal: false, query: storeQuery, streams, diedUs: Number.POSITIVE_INFINITY }
   }
 

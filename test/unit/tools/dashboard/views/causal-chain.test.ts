@@ -86,11 +86,11 @@ t.test('the chain of a watch event includes the watchers that received it', asyn
   const isPodWatchEvent = ({ kind, from, text }) =>
     kind === 'items' && from.endsWith('/store') && text.includes('put /registry/pods/')
   const expected = history.messages.find(isPodWatchEvent)
-  const deliveries = causalChainOf(history, expected.id).messages.filter(
-    ({ kind, cause }) => kind === 'items' && cause === expected.id
-  )
-  t.ok(deliveries.length >= 3, `at least 3 watchers were notified (got ${deliveries.length})`)
-  t.ok(deliveries.some(({ to }) => to.endsWith('/scheduler')))
+  const { messages } = causalChainOf(history, expected.id)
+  const receiversFrom = sender =>
+    messages.filter(({ kind, from }) => kind === 'items' && from === sender).map(({ to }) => to)
+  t.hasStrict(new Set(receiversFrom(expected.to)), new Set(['control-0/scheduler', 'control-0/controller-manager']))
+  t.ok(receiversFrom('control-0/controller-manager').includes('control-0/replicaset-controller'))
 })
 
 t.test('the chain of a heartbeat ends with its response', async t => {

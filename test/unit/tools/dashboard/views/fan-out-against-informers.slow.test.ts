@@ -82,17 +82,15 @@ function compare(history: ClusterHistory, samples) {
   for (const write of scaledWritesOf(watches)) {
     const fanOut = watches.fanOutOf(write)
     const [{ caches: initial }] = samples
-    for (const { address, resource } of initial) {
+    // A controller has no watch of its own.
+    for (const { address, resource } of initial.filter(({ apiserver }) => apiserver !== undefined)) {
       const isListed = fanOut.watchers.some(({ watcher }) => watcher.name === address)
       if (resource === write.resource && !isListed) errors.add(`${address} is missing for ${write.key}`)
     }
     for (const receiver of fanOut.watchers)
       for (const { caches } of samples.filter(({ us }) => us >= fanOut.committedUs)) {
-        const { name, query } = receiver.watcher
-        const cache = caches.find(
-          ({ address, resource, selector }) =>
-            address === name && resource === write.resource && selector.includes('owners') === query.isOwnershipOnly
-        )
+        const { name } = receiver.watcher
+        const cache = caches.find(({ address, resource }) => address === name && resource === write.resource)
         if (cache === undefined) continue
         const { us } = cache
         const { state, obstacle } = fanOut.progressAt(receiver, us)
