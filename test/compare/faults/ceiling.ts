@@ -1,5 +1,5 @@
-// Kubernetes does not always match itself. So the last of three or more recorded runs is held out, and is judged against
-// the others exactly as kabuki is. The share of its results that match is the ceiling.
+// Kubernetes does not always match itself. So the last of three or more recorded runs is held out, and is judged
+// against the others exactly as kabuki is. The share of its results that match is the ceiling.
 
 /** The number of runs that a recording needs for a ceiling. */
 export const ceilingRunsMin = 3

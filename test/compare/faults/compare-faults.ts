@@ -3,8 +3,8 @@
 // - `--only REGEXP` selects experiments by name, and `--jobs` says how many clusters run at a time.
 // - `--recorded` uses upstream's recorded results instead of its programs.
 // - `--sim` runs kabuki in the simulator, with `--seed`.
-// - `--record` runs upstream instead of kabuki, until each experiment has three recorded runs. With `--replace` it first
-//   discards the older runs, and with `--varying` it adds one run to the experiments whose runs disagree.
+// - `--record` runs upstream instead of kabuki, until each experiment has three recorded runs. With `--replace` it
+//   first discards the older runs, and with `--varying` it adds one run to the experiments whose runs disagree.
 // - `--verbose` also prints the probes that match.
 
 import { parseArgs } from 'node:util'

@@ -8,6 +8,7 @@ import {
   inApps,
   isReady,
   named,
+  podSpecOf,
   pods,
   podsOf,
   requireReady,
@@ -238,7 +239,10 @@ const isolatedServer: Experiment = {
   async run(probe) {
     await probe.inject({ action: 'partition', target: 'control-0' })
     await probe.at(45)
-    await createPod(probe, 'web', { nodeName: 'worker-1', ...toleratesAll })
+    const pod = { ...named('web'), spec: podSpecOf(probe, { nodeName: 'worker-1', ...toleratesAll }) }
+    await probe.require('the pod exists', async () =>
+      [201, 409].includes((await probe.send('POST', pods, pod, { timeoutS: 1 })).status)
+    )
     probe.record(
       'a new pod runs',
       (await probe.when(async () => isReady(await probe.get(`${pods}/web`)), 110)) !== 'never'
