@@ -48,9 +48,8 @@ const script = async (name: string, text: string) => {
 
 function missingNotices(directory: string, packages: readonly string[]): string[] {
   const notices = readFileSync(path.join(directory, 'LICENSES.txt'), 'utf8').split(/\n-{80}\n\n/)
-  return ['kabuki', 'Kubernetes', 'etcd', ...packages].filter(
-    name => !notices.some(text => text.startsWith(`${name} `) && /copyright/i.test(text))
-  )
+  const works = notices.filter(text => /copyright/i.test(text)).flatMap(text => text.split('\n\n')[0].split('\n'))
+  return ['kabuki', 'Kubernetes', 'etcd', ...packages].filter(name => !works.some(work => work.startsWith(`${name} `)))
 }
 
 t.test(
